@@ -86,6 +86,9 @@ expected<std::unique_ptr<assembly>, explained> assembly::make(runtime& on, node:
   auto key = read_configured_key(config);
   if (!key)
     return unexpected(key.error());
+  std::error_code unknown;
+  const std::filesystem::path folder{config.data};
+  const bool has_new_key = !*key && (folder.empty() || !std::filesystem::exists(folder / "identity.key", unknown));
   std::optional<store::data_directory> data;
   if (!config.data.empty()) {
     auto opened = store::data_directory::open(config.data, *key);
@@ -101,6 +104,8 @@ expected<std::unique_ptr<assembly>, explained> assembly::make(runtime& on, node:
   std::unique_ptr<assembly> made{new assembly{std::move(context), std::move(identity)}};
   made->config_ = config;
   made->data_ = std::move(data);
+  made->stored_.has_new_key = has_new_key;
+  made->stored_.key_file = *key ? folder / config.key : std::filesystem::path{};
   if (auto opened = made->open_store(config, all); !opened)
     return unexpected(opened.error());
   if (auto opened = made->open_network(with); !opened)

@@ -34,7 +34,7 @@ group::answer<outcome> told(console_answer done, std::string doing) {
     auto why = how.error().text;
     if (why == name(membership::membership_errc::join_without_consent))
       why += " (it must be connected, run the same --type and --group-changes, and trust exactly the founders "
-             "of this group, which the command founders prints)";
+             "of this group, which the command group prints)";
     done(unexpected(explained{doing + ": " + why}));
   };
 }
@@ -106,12 +106,17 @@ console_command of_type(const type_command& known, const group& of) {
   made.arguments_min = known.least;
   made.ignores_more = known.usage.empty();
   made.timeout = operation_patience;
+  made.takes_id = !known.asks;
   made.run = [of, &known](const words& given, const console_answer& done) {
     if (known.type != of.type())
       return done(
         unexpected(explained{fmt::format("[REPL] {} is a command of --type {}, and this node runs --type {}",
                                          known.name, known.type, of.type())}));
     command what{std::string{known.name}, given};
+    if (!known.asks && !given.empty() && given.back().starts_with(console_command::id_flag)) {
+      what.id = given.back().substr(console_command::id_flag.size());
+      what.arguments.pop_back();
+    }
     if (!known.asks)
       return of.execute(std::move(what), told(done, "[CLI] Error executing datatype op"),
                         brb::answer_when::delivered);
@@ -139,6 +144,11 @@ void with_reachable(const service_links& links, const std::string& lane,
       then(std::move(all));
     },
     [self = links.self, then](const std::string&) { then({self}); });
+}
+
+std::set<peer_id> signing(std::set<peer_id> reachable, const membership::view& now) {
+  std::erase_if(reachable, [&](const peer_id& one) { return now.retired.contains(one); });
+  return reachable;
 }
 
 /// The request to a peer that is away waits for its next session, so nothing is fetched yet.
@@ -189,18 +199,23 @@ console_command requests_command(const group& of) {
   return made;
 }
 
-console_command founders_command(const group& of) {
-  console_command made{"founders", "help: founders expects no arguments",
-                       "print the commands with which a new node trusts the founders of this group"};
+console_command group_command(const group& of) {
+  console_command made{"group", "help: group expects no arguments",
+                       "print the file with which a new node starts for this group"};
   made.run = [of](const words&, const console_answer& done) {
-    of.view([done](const membership::view_ptr& now) {
-      if (!now || now->founders.empty())
-        return done(unexpected(
-          explained{now ? "founders: this node has no group" : "founders: agreement does not answer"}));
-      std::vector<std::string> lines;
-      for (const auto& one : now->founders)
-        lines.push_back("trust " + to_base58(one));
-      done(fmt::format("{}", fmt::join(lines, "\n")));
+    of.file([done](const expected<std::string, explained>& text) {
+      text ? done(text->substr(0, text->size() - 1)) : done(unexpected(explained{"group: " + text.error().text}));
+    });
+  };
+  return made;
+}
+
+console_command operation_command(const group& of) {
+  console_command made{"operation", "help: operation <name>",
+                       "say what has become of the operation that ended with --id=<name>", {argument::text}, 1};
+  made.run = [of](const words& given, const console_answer& done) {
+    of.status_of(given.front(), [done](const expected<brb::operation_status, explained>& status) {
+      status ? done(std::string{name(*status)}) : done(unexpected(explained{"operation: " + status.error().text}));
     });
   };
   return made;
@@ -216,7 +231,10 @@ console_command health_command(const service_links& links, const group& of, cons
         auto lines = risks;
         if (!now)
           lines.insert(lines.begin(), "not healthy: agreement does not answer");
-        else if (const auto line = absence_line(now->voters(), reachable); line && now->is_member(links.self))
+        else if (now->has_lost_promises)
+          lines.insert(lines.begin(), std::string{"not healthy: "} + lost_promises_text);
+        else if (const auto line = absence_line(now->voters(), signing(reachable, *now));
+                 line && now->is_member(links.self))
           lines.insert(lines.begin(), *line);
         done(fmt::format("{}", fmt::join(lines, "\n")));
       });
@@ -257,17 +275,21 @@ console_command of_members(const member_command& known, const service_links& lin
   made.help = std::string{known.meaning};
   made.arguments = {argument::peer};
   made.arguments_min = 1;
-  made.run = [=](const words& given, const console_answer& done) {
+  const auto run = [=](const group& asked, const words& given, const console_answer& done) {
     const auto who = peer_of(given.front());
     links.context.line(log_level::trace,
                        fmt::format("[P2P] router cmd {}(\"{}\")", known.router, short_name(who)));
     const auto kind = known.comes ? membership::change_kind::join : membership::change_kind::leave;
-    (of.*known.what)(who, told(with_missing_approvals(of, {kind, who}, done), known.doing(who)));
+    (asked.*known.what)(who, told(with_missing_approvals(of, {kind, who}, done), known.doing(who)));
   };
-  made.confirm = [=, comes = known.comes](const words& given, const auto& answer) {
+  made.run = std::bind_front(run, of);
+  made.run_confirmed = std::bind_front(run, of.confirmed());
+  made.confirm = [=, comes = known.comes,
+                  warning = known.name.ends_with("trust") ? quorum_warning : vote_warning](
+                   const words& given, const auto& answer) {
     with_reachable(links, lane, [=, who = peer_of(given.front())](const std::set<peer_id>& reachable) {
       of.view([=](const membership::view_ptr& now) {
-        answer(now ? quorum_warning(now->voters(), reachable, who, comes) : std::nullopt);
+        answer(now ? warning(now->voters(), signing(reachable, *now), who, comes) : std::nullopt);
       });
     });
   };
@@ -322,7 +344,8 @@ std::vector<console_command> console_commands(const service_links& links, const 
   for (const auto& known : member_commands())
     all.push_back(of_members(known, links, of, lane));
   all.push_back(requests_command(of));
-  all.push_back(founders_command(of));
+  all.push_back(group_command(of));
+  all.push_back(operation_command(of));
   all.push_back(health_command(links, of, lane, risks));
   const auto trace = [context = links.context](const std::string& line) {
     context.line(log_level::trace, "[P2P] router cmd " + line);

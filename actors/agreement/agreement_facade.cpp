@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/agreement/agreement_interface.hpp"
+#include "messages/codec/peer_id_text.hpp"
 
 namespace troupe::agreement {
 namespace {
@@ -38,7 +39,7 @@ group::group(const service_host& on) : caller_(on.links().caller) {
 
 void group::change(const peer_id& who, membership::change_kind kind, bool forced,
                    answer<outcome> done) const {
-  request_outcome(caller_, replica_, brb::change_members{{kind, who}, forced}, std::move(done));
+  request_outcome(caller_, replica_, brb::change_members{{kind, who}, forced, keeps_quorum_}, std::move(done));
 }
 
 void group::trust(const peer_id& actor, answer<outcome> done) const {
@@ -61,6 +62,41 @@ void group::view(answer<membership::view_ptr> done) const {
   ask_replica<brb::view_message>(
     caller_, replica_, brb::get_view{}, [done](const brb::view_message& told) { done(told.now); },
     [done](const std::string&) { done(nullptr); });
+}
+
+group group::confirmed() const {
+  auto copy = *this;
+  copy.keeps_quorum_ = false;
+  return copy;
+}
+
+void group::file(answer<expected<std::string, explained>> done) const {
+  const auto failed = [done](const std::string& why) { done(unexpected(explained{why})); };
+  ask_replica<brb::view_message>(
+    caller_, replica_, brb::get_view{},
+    [done, failed, rules = rules_](const brb::view_message& told) {
+      if (told.now->founders.empty())
+        return failed(std::string{brb::name(brb::brb_errc::no_group)});
+      auto text = rules + "founders = [\n";
+      for (const auto& founder : told.now->founders)
+        text += "  \"" + to_base58(founder) + "\",\n";
+      done(text + "]\n");
+    },
+    failed);
+}
+
+void group::status_of(std::string id, answer<expected<brb::operation_status, explained>> done) const {
+  ask_replica<brb::operation_told>(
+    caller_, replica_, brb::get_operation{std::move(id)},
+    [done](const brb::operation_told& told) {
+      done(told.status.map_error([](brb::brb_errc why) { return explained{std::string{brb::name(why)}}; }));
+    },
+    [done](const std::string& why) { done(unexpected(explained{why})); });
+}
+
+std::string_view name(brb::operation_status status) {
+  constexpr std::array<std::string_view, 4> names{"unknown", "waiting", "suspended", "delivered"};
+  return names.at(static_cast<std::size_t>(status));
 }
 
 void group::execute_all(std::vector<command> what, answer<std::vector<std::string>> done,

@@ -22,6 +22,7 @@ struct running {
   brb::replica_handle replica;
   std::string type;                                  ///< name of the data type
   std::shared_ptr<const brb::replica_memory> memory; ///< other threads may only read its counters
+  std::string rules = {};                            ///< the group's file, apart from the founders
 };
 
 /// Finds agreement among the running services. Null if it does not run.
@@ -38,7 +39,7 @@ public:
 
   explicit group(const service_host& on);
   group(const service_links& links, const running& parts)
-    : caller_(links.caller), replica_(parts.replica), type_(parts.type) {}
+    : caller_(links.caller), replica_(parts.replica), type_(parts.type), rules_(parts.rules) {}
 
   // ---- members
 
@@ -47,10 +48,14 @@ public:
   void untrust(const peer_id& actor, answer<outcome> done) const;
   /// Proposes to the group that the actor joins or leaves. If the group's changes need approval, this is the
   /// approval of this node, and view() lists the open requests. Success means that the proposal or approval
-  /// is stored; the vote follows.
+  /// is stored; the vote follows. The error QuorumAtRisk means that the group could then decide nothing.
   void join(const peer_id& actor, answer<outcome> done) const;
   void leave(const peer_id& actor, answer<outcome> done) const;
+  /// The same group, whose join() and leave() do not refuse for QuorumAtRisk.
+  group confirmed() const;
   void view(answer<membership::view_ptr> done) const; ///< null if the node does not answer
+  /// The settings with which a new node starts as a part of this group, as TOML.
+  void file(answer<expected<std::string, explained>> done) const;
 
   // ---- data
 
@@ -72,8 +77,11 @@ public:
   /// - Overloaded, SourceAlreadyHasPendingMsg: too many commands wait; try again later.
   ///
   /// After any other error, such as StoreFailed, "restarting" or "no answer in time" for lack of a
-  /// quorum, the command may still happen. If you send it again, it may happen twice.
+  /// quorum, the command may still happen. If you send it again, it may happen twice, unless it has
+  /// an id. An id adds the refusals IdReused, TooManyIds and IdsLost.
   void execute(command what, answer<outcome> done, brb::answer_when when = brb::answer_when::promised) const;
+  /// What has become of the operation that this node got with this id.
+  void status_of(std::string id, answer<expected<brb::operation_status, explained>> done) const;
   /// Runs several commands in order, which may share broadcasts. `done` gets the error of each, or
   /// an empty text for success.
   void execute_all(std::vector<command> what, answer<std::vector<std::string>> done,
@@ -136,6 +144,14 @@ public:
     return with_token<answer<expected<std::string, explained>>>(
       std::move(token), [=, *this](auto done) { this->ask(question, done); });
   }
+  auto status_of(std::string id, completion_token auto token) const {
+    return with_token<answer<expected<brb::operation_status, explained>>>(
+      std::move(token), [=, *this](auto done) { this->status_of(id, done); });
+  }
+  auto file(completion_token auto token) const {
+    return with_token<answer<expected<std::string, explained>>>(std::move(token),
+                                                                [*this](auto done) { this->file(done); });
+  }
   auto catch_up(const peer_id& from, completion_token auto token) const {
     return with_token<answer<outcome>>(std::move(token),
                                        [=, *this](auto done) { this->catch_up(from, done); });
@@ -154,7 +170,12 @@ private:
   caller_handle caller_;
   brb::replica_handle replica_; ///< null without agreement
   std::string type_ = "none";
+  std::string rules_;
+  bool keeps_quorum_ = true;
 };
+
+/// "unknown", "waiting", "suspended" or "delivered".
+std::string_view name(brb::operation_status status);
 
 /// The commands and conditions of the console. Private to this folder. `health` prints the `risks`.
 std::vector<console_command> console_commands(const service_links& links, const group& of,

@@ -37,6 +37,15 @@ struct agreement_options {
   std::shared_ptr<replica_memory> memory = nullptr;
   /// Changes that this node approves without a command, as soon as another member asks for them.
   std::set<membership::reconfig> approved_in_advance = {};
+  std::set<peer_id> founders = {}; ///< The node trusts exactly these, unless it has a group for good.
+
+  bool may_have_signed = false; ///< The key is older than this start of the node.
+  /// Called when the log says that the node is a member, at most once by each replica. May be null.
+  std::function<void()> is_member = nullptr;
+
+  duration keep_ids = std::chrono::hours{24}; ///< after the delivery of their operations
+  std::size_t ids_max = 1'000'000;
+  std::function<std::uint64_t()> wall_ms = [] { return std::uint64_t{0}; };
 };
 
 } // namespace troupe::brb

@@ -4,9 +4,11 @@
 #include "actors/agreement/broadcast/brb_errc.hpp"
 #include "actors/agreement/group/approval_rules.hpp"
 #include "actors/agreement/types/data_types.hpp"
+#include "actors/durable/http/call_headers.hpp"
 #include "actors/runtime/message_feed.hpp"
 #include "actors/runtime/shell/error.hpp"
 #include "messages/codec/peer_id_text.hpp"
+#include "messages/codec/typed_text.hpp"
 #include "messages/codec/utf8.hpp"
 
 #include <boost/json.hpp>
@@ -53,20 +55,24 @@ expected<command, explained> command_from(const std::string& text) {
 /// Makes a handler of requests whose body is a command.
 http_handler with_command(const group& of, void (*serve)(const group&, command, const http_reply&)) {
   return [of, serve](const http_request& request, const http_reply& reply) {
+    const auto id = durable::idempotency_key_of(request);
+    if (!id)
+      return reply(http_error(400, id.error().text));
     read_whole(request, [=](const expected<std::string, http_response>& body) {
       if (!body)
         return reply(body.error());
       auto wanted = command_from(*body);
       if (!wanted)
         return reply(http_error(400, wanted.error().text));
+      wanted->id = *id;
       serve(of, *std::move(wanted), reply);
     });
   };
 }
 
 void serve_command(const group& of, command wanted, const http_reply& reply) {
-  const auto answer = [reply](const group::outcome& how) {
-    reply(how ? json_response("{}") : failed_command_response(how.error().text));
+  const auto answer = [reply, has_id = !wanted.id.empty()](const group::outcome& how) {
+    reply(how ? json_response("{}") : failed_command_response(how.error().text, has_id));
   };
   of.execute(std::move(wanted), answer, brb::answer_when::delivered);
 }
@@ -77,12 +83,30 @@ bool is_no_answer(const std::string& error) {
          error == cause_of(caf::make_error(caf::sec::request_receiver_down)).text;
 }
 
+http_response failed_question_response(const explained& error) {
+  return is_no_answer(error.text) ? try_again_response(error.text) : failed_command_response(error.text);
+}
+
 void serve_question(const group& of, command question, const http_reply& reply) {
   of.ask(std::move(question), [reply](const expected<std::string, explained>& answer) {
-    if (answer)
-      return reply(json_response(json::serialize(json::object{{"value", mended_utf8(*answer)}})));
-    const auto& error = answer.error().text;
-    reply(is_no_answer(error) ? try_again_response(error) : failed_command_response(error));
+    reply(answer ? json_response(json::serialize(json::object{{"value", mended_utf8(*answer)}}))
+                 : failed_question_response(answer.error()));
+  });
+}
+
+void serve_operation(const group& of, const http_request& request, const http_reply& reply) {
+  if (request.parameter("id").empty())
+    return reply(http_error(400, "name the operation's Idempotency-Key, as in ?id=invoice-17"));
+  of.status_of(std::string{request.parameter("id")},
+               [reply](const expected<brb::operation_status, explained>& status) {
+                 reply(status ? json_response(json::serialize(json::object{{"status", name(*status)}}))
+                              : failed_question_response(status.error()));
+               });
+}
+
+void serve_file(const group& of, const http_reply& reply) {
+  of.file([reply](const expected<std::string, explained>& text) {
+    reply(text ? http_response{200, "application/toml", *text} : failed_question_response(text.error()));
   });
 }
 
@@ -138,40 +162,61 @@ void serve_members(const group& of, const http_reply& reply) {
 }
 
 api_route member_route(const group& of, const std::string& name,
-                       void (group::*change)(const peer_id&, group::answer<group::outcome>) const) {
+                       void (group::*change)(const peer_id&, group::answer<group::outcome>) const,
+                       std::vector<std::string> parameters = {}) {
   const auto serve = [of, change](const http_request& asked, const http_reply& reply) {
-    (of.*change)(*parse_peer_id(asked.last_segment()), [of, reply](const group::outcome& how) {
+    const auto is_forced =
+      asked.has_parameter("force") ? typed::parse_switch(asked.parameter("force")) : std::optional{false};
+    if (!is_forced)
+      return reply(http_error(400, "force is true or false"));
+    ((*is_forced ? of.confirmed() : of).*
+     change)(*parse_peer_id(asked.last_segment()), [of, reply](const group::outcome& how) {
       how ? serve_members(of, reply) : reply(failed_command_response(how.error().text));
     });
   };
-  return {.path = "/" + name + "/*", .serve = serve, .method = "POST", .names_peer = true};
+  return {.path = "/" + name + "/*",
+          .serve = serve,
+          .method = "POST",
+          .names_peer = true,
+          .parameters = std::move(parameters)};
 }
 
 } // namespace
 
-http_response failed_command_response(const std::string& error) {
+http_response failed_command_response(const std::string& error, bool has_id) {
   const auto is = [&](auto... names) { return (... || (error == names)); };
   using brb::brb_errc;
   if (is("UnknownAction", "BadArgument", "CommandTooLong", "OperationTooLarge"))
     return http_error(400, error);
   if (is(brb::name(brb_errc::overloaded), brb::name(brb_errc::source_already_has_pending_msg),
-         brb::name(brb_errc::checkpoint_damaged)))
+         brb::name(brb_errc::checkpoint_damaged), brb::name(brb_errc::too_many_ids)))
     return try_again_response(error);
   if (is(brb::name(brb_errc::store_failed), brb::replica_restarted, brb::no_answer_in_time) ||
       error.starts_with(supervisor_gave_up))
-    return http_error(503, error + " (the operation may still happen: if you send it again, maybe twice)");
+    return http_error(
+      503, error + (has_id ? " (the operation may still happen: send it again with the same key)"
+                           : " (the operation may still happen: if you send it again, maybe twice)"));
+  if (is(brb::name(brb_errc::id_reused)))
+    return http_error(422, error + " (this Idempotency-Key belongs to another operation)");
+  if (is(membership::name(membership::membership_errc::quorum_at_risk)))
+    return http_error(409, error + " (the group could then decide nothing: add ?force=true if you mean it)");
   return http_error(409, mended_utf8(error));
 }
 
 std::vector<api_route> group_routes(const group& of) {
   return {{"", [of](const http_request&, const http_reply& reply) { serve_members(of, reply); }},
           {"/value", [of](const http_request&, const http_reply& reply) { serve_value(of, reply); }},
-          {"/execute", with_command(of, serve_command), "POST"},
+          {"/file", [of](const http_request&, const http_reply& reply) { serve_file(of, reply); }},
+          {.path = "/execute",
+           .serve = with_command(of, serve_command),
+           .method = "POST",
+           .takes_idempotency_key = true},
+          {.path = "/operation", .serve = std::bind_front(serve_operation, of), .parameters = {"id"}},
           {"/ask", with_command(of, serve_question), "POST"},
           member_route(of, "trust", &group::trust),
           member_route(of, "untrust", &group::untrust),
-          member_route(of, "join", &group::join),
-          member_route(of, "leave", &group::leave)};
+          member_route(of, "join", &group::join, {"force"}),
+          member_route(of, "leave", &group::leave, {"force"})};
 }
 
 } // namespace troupe::agreement

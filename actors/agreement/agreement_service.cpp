@@ -2,12 +2,14 @@
 // Defines agreement as a service: its settings, how it reads its stored state, and its parts of a node.
 #include "actors/agreement/agreement_interface.hpp"
 #include "actors/agreement/checkpoint/recovery.hpp"
+#include "actors/agreement/member_mark.hpp"
 #include "actors/agreement/replica_state_interface.hpp"
 #include "actors/agreement/routes_interface.hpp"
 #include "messages/codec/peer_id_text.hpp"
 #include "messages/codec/promise_codec.hpp"
 #include "messages/codec/typed_text.hpp"
 
+#include <boost/json/serialize.hpp>
 #include <fmt/ranges.h>
 
 #include <algorithm>
@@ -57,6 +59,8 @@ std::vector<setting> table(const own_type& own) {
       std::string{"auto"}}
       .one_of({"auto", "approved", "open"})
       .with_flag("RULE"),
+    setting{"founders", "peer ids of the members that the group began with; the command group prints them",
+            std::vector<std::string>{}},
     setting{"approve_joins", "peer ids whose join this node approves as soon as another member asks for it",
             std::vector<std::string>{}},
     setting{"approve_leaves", "peer ids whose leave this node approves as soon as another member asks for it",
@@ -69,6 +73,11 @@ std::vector<setting> table(const own_type& own) {
       .range(1, 32),
     setting{"join_consent",
             "agree to join the group whose founders this node trusts, when a member asks", true},
+    setting{"keep_ids_s", "seconds after its delivery for which a repeat of an operation's id is recognised",
+            number{86'400}}
+      .range(1, 315'360'000),
+    setting{"ids_max", "limit of the ids that are kept; each takes up to 250 bytes of memory", number{1'000'000}}
+      .range(1, 1'000'000'000),
     setting{"batch_operations", "limit of operations in one broadcast; 1: no batches", number{256}}.range(
       1, 1'024),
     setting{"coded_send_min",
@@ -126,19 +135,17 @@ known_data_type type_of(const section_values& with, const own_type& own, std::st
   return type;
 }
 
-expected<std::set<membership::reconfig>, explained> approved_in_advance(const section_values& with) {
-  using enum membership::change_kind;
-  std::set<membership::reconfig> changes;
-  for (const auto& [key, kind] : {std::pair{"approve_joins", join}, {"approve_leaves", leave}})
-    for (const auto& item : with.list(key)) {
-      const auto who = parse_peer_id(typed::canonical_id(typed::trimmed(item)));
-      if (!who || !who->ed25519_key())
-        return unexpected(explained{fmt::format(
-          "agreement.{}: '{}' is not the id of a troupe node (write the whole id, such as 12D3KooW..)", key,
-          item)});
-      changes.insert({kind, *who});
-    }
-  return changes;
+expected<std::set<peer_id>, explained> nodes_in(const section_values& with, std::string_view key) {
+  std::set<peer_id> nodes;
+  for (const auto& item : with.list(key)) {
+    const auto who = parse_peer_id(typed::canonical_id(typed::trimmed(item)));
+    if (!who || !who->ed25519_key())
+      return unexpected(explained{fmt::format(
+        "agreement.{}: '{}' is not the id of a troupe node (write the whole id, such as 12D3KooW..)", key,
+        item)});
+    nodes.insert(*who);
+  }
+  return nodes;
 }
 
 /// An open group would ignore the lists, and so admit nodes that the operator believes to be kept out.
@@ -159,7 +166,12 @@ expected<void, explained> check_rules(const section_values& with) {
       "agreement.{}opening_balance is only for accounts (add --type at2)", has_balance ? "" : "any_")});
   if (const auto fits = check_lists(with, with.text("group_changes") != "open"); !fits)
     return fits;
-  return approved_in_advance(with).map([](const auto&) {});
+  for (const auto* key : {"founders", "approve_joins", "approve_leaves"})
+    if (const auto nodes = nodes_in(with, key); !nodes)
+      return unexpected(nodes.error());
+  if (with.list("founders").size() > brb::signers_max)
+    return unexpected(explained{fmt::format("agreement.founders may have at most {} ids", brb::signers_max)});
+  return {};
 }
 
 expected<void, explained> check_new_group(const section_values& with, const known_data_type& type) {
@@ -211,7 +223,14 @@ brb::agreement_options options_of(const service_links& links, const section_valu
   options.coding = {with.number("coded_send_min"), with.number("coded_send_members")};
   options.checkpoint_every = with.number("checkpoint_every");
   options.checkpoint_at_least_every = std::chrono::seconds{with.number("checkpoint_interval_s")};
-  options.approved_in_advance = approved_in_advance(with).value_or(options.approved_in_advance);
+  using enum membership::change_kind;
+  for (const auto& [key, kind] : {std::pair{"approve_joins", join}, {"approve_leaves", leave}})
+    for (const auto& who : nodes_in(with, key).value_or(std::set<peer_id>{}))
+      options.approved_in_advance.insert({kind, who});
+  options.founders = nodes_in(with, "founders").value_or(std::set<peer_id>{});
+  options.keep_ids = std::chrono::seconds{with.number("keep_ids_s")};
+  options.ids_max = with.number("ids_max");
+  options.wall_ms = [clock = links.context.clock] { return clock->wall_ms(); };
   options.changed = links.changed;
   return options;
 }
@@ -267,6 +286,31 @@ load_memory(const brb::agreement_options& options, const std::string& network, s
   return memory;
 }
 
+/// Keeps a node from signing again what its key has signed with other data.
+expected<void, explained> guard_key(brb::agreement_options& options, const node_context& context,
+                                    const stored_state& stored) {
+  options.may_have_signed = !stored.has_new_key;
+  if (stored.key_file.empty())
+    return {};
+  if (stored.directory != nullptr)
+    options.is_member = [context, key_file = stored.key_file, data = stored.directory->path()] {
+      if (const auto marked = make_member_mark(key_file, data); !marked)
+        context.line(log_level::warn, "[MBR] " + marked.error().text);
+    };
+  return stored.promises.records.empty() ? check_member_mark(stored.key_file) : expected<void, explained>{};
+}
+
+/// The settings that all members need, as the start of the group's file.
+std::string rules_of(const brb::agreement_options& options, const std::string& network) {
+  const auto& type = options.type;
+  auto text = fmt::format("[node]\nnetwork = {}\n\n[agreement]\ntype = \"{}\"\n", boost::json::serialize(boost::json::value(network)), type.name);
+  if (type.name == "at2")
+    text += type.opening_balance == 0 ? "any_opening_balance = true\n"
+                                      : fmt::format("opening_balance = {}\n", type.opening_balance);
+  return text + fmt::format("group_changes = \"{}\"\nmembers_max = {}\n",
+                            type.needs_approval ? "approved" : "open", options.members_soft_max);
+}
+
 /// What a single dishonest member can do under the rules of this group.
 std::vector<std::string> risks_of(const known_data_type& type) {
   std::vector<std::string> all;
@@ -308,7 +352,7 @@ save_function save_with(const group& of, std::shared_ptr<const brb::replica_memo
 
 service_parts parts_of(const service_links& links, const brb::options_ptr& options) {
   const running made{spawn_proxy<brb::replica_handle>(*links.system, links.context.named("replica-address")),
-                     std::string{options->type.name}, options->memory};
+                     std::string{options->type.name}, options->memory, rules_of(*options, links.network)};
   const group of{links, made};
   const brb::replica_links with{links.peers, links.desk.crypto, links.store, made.replica, links.observers};
   service_parts parts;
@@ -372,6 +416,8 @@ service agreement_service(std::function<void(brb::agreement_options&)> adjust, c
         explained{"this node has no data directory, so it would lose its key and its account when it ends "
                   "(start it with --data DIR, or with --in-memory to accept that)"});
     auto options = options_of(links, with, type);
+    if (const auto guarded = guard_key(options, links.context, stored); !guarded)
+      return unexpected(guarded.error());
     if (adjust)
       adjust(options);
     if (!options.memory) {
@@ -380,6 +426,10 @@ service agreement_service(std::function<void(brb::agreement_options&)> adjust, c
         return unexpected(memory.error());
       options.memory = std::move(*memory);
     }
+    if (const auto& members = options.memory->members;
+        !options.founders.empty() && members.is_frozen() && members.view.founders != options.founders)
+      return unexpected(explained{"the data directory belongs to a group with other founders than "
+                                  "agreement.founders (correct that setting, or choose another directory)"});
     // A smaller group tolerates no faulty member under either rule.
     if (options.memory->members.view.voters().size() >= 4)
       for (const auto& risk : risks_of(options.type))

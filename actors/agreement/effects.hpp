@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/agreement/broadcast/brb_errc.hpp"
+#include "actors/agreement/broadcast/operation_ids.hpp"
 #include "actors/agreement/checkpoint/stable_checkpoint.hpp"
 #include "actors/agreement/group/membership_errc.hpp"
 #include "actors/agreement/group/view.hpp"
@@ -37,6 +38,7 @@ struct answer {
 struct save_checkpoint {
   ticket id;
   stable_checkpoint what;
+  operation_ids::saving ids = {};
 };
 /// Broadcast one of our own slots, whose lock is synced.
 struct start_instance {
@@ -94,9 +96,11 @@ struct expel {
 };
 /// The promise log has refused a write.
 struct log_failed {};
+/// A slot of ours was delivered that our log does not have.
+struct promise_lost {};
 
 using effect = std::variant<send_packet, refusal, note, crypto_job, persist, save_checkpoint, answer,
                             start_instance, tell_instance, stop_instance, members_changed, certified,
-                            delivered, checkpointed, locks_imported, behind, suspected, expel, log_failed>;
+                            delivered, checkpointed, locks_imported, behind, suspected, expel, log_failed, promise_lost>;
 
 } // namespace troupe::brb

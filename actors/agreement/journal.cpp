@@ -10,7 +10,8 @@ void journal::write(const promise& what) {
   memory_.unsynced.push_back(encode(what));
   memory_.remember(what);
   // A delivery need not be synced at once: if its record is lost, we fetch the certificate again.
-  if (!std::holds_alternative<delivered_promise>(what))
+  // Ids share the sync of the lock that follows them.
+  if (!std::holds_alternative<delivered_promise>(what) && !std::holds_alternative<named_promise>(what))
     urgent_ = synced_ + memory_.unsynced.size();
 }
 
@@ -73,15 +74,17 @@ void journal::save(stable_checkpoint what, std::function<void(bool)> then) {
   if (!covers(what.delivered(), memory_.saving))
     return then(false);
   memory_.saving = what.delivered();
-  const auto on_saved = [this, what, then](bool stored) {
+  auto ids = memory_.ids.to_save();
+  const auto on_saved = [this, what, then, up_to = ids.up_to, erased_up_to = ids.erased_up_to](bool stored) {
     if (stored) {
+      memory_.ids.on_saved(up_to, erased_up_to);
       out_.push(checkpointed{memory_.lost || !memory_.has_delivered(what.delivered())});
       memory_.rebase(what);
     }
     then(stored);
   };
   // The log must have the generation of the checkpoint first.
-  when_synced([this, what, on_saved] { out_.push(save_checkpoint{out_.await_store(on_saved), what}); });
+  when_synced([this, what, on_saved, ids = std::move(ids)] { out_.push(save_checkpoint{out_.await_store(on_saved), what, ids}); });
 }
 
 } // namespace troupe::brb

@@ -2,13 +2,27 @@
 #include "actors/agreement/replica.hpp"
 
 #include "actors/agreement/frame_texts.hpp"
+#include "actors/agreement/group/quorum_warning.hpp"
 #include "messages/codec/hex.hpp"
 #include "messages/types/overloaded.hpp"
 
 namespace troupe::brb {
 
 replica::replica(const replica_part& shared) : replica_part(shared) {
+  trust_founders();
   out_.push(members_changed{});
+}
+
+void replica::trust_founders() {
+  if (options_.founders.empty() || memory_.members.is_frozen())
+    return;
+  using enum membership::change_kind;
+  for (const auto& other : std::set{view_.voters()})
+    if (!options_.founders.contains(other))
+      journal_.write(forced_promise{view_.gen, {leave, other}});
+  for (const auto& founder : options_.founders)
+    if (!view_.is_member(founder))
+      journal_.write(forced_promise{view_.gen, {join, founder}});
 }
 
 // ---- packets
@@ -38,8 +52,12 @@ void replica::on_packet(const peer_id& from, const packet& what) {
                [&](const state_request& one) { state_transfer_.on_request(from, one); },
                [&](const state_page& one) { state_transfer_.on_part(from, one); },
                [&](const equivocation& one) { accusations_.on_evidence(from, one); },
-               [&](const lock_query& one) { lock_export_.on_query(from, one); },
-               [&](const lock_answer_ptr& one) { lock_import_.on_answer(from, one); },
+               [&](const lock_query& one) {
+                 one.gen == retired_notice ? on_retired(from) : lock_export_.on_query(from, one);
+               },
+               [&](const lock_answer_ptr& one) {
+                 one->source == self_ ? last_slot_.on_answer(from, one) : lock_import_.on_answer(from, one);
+               },
                [&](const membership::signed_vote_ptr& one) { voting_.on_vote(from, one); },
                [&](const membership::consent_request& one) { consents_.on_request(from, one); },
                [&](const membership::consent_answer& one) { consents_.on_answer(from, one); },
@@ -71,6 +89,7 @@ void replica::on_fragment(const peer_id& from, const fragment_ptr& what) {
 void replica::on_vector(const peer_id& from, const delivered_message& what) {
   if (!check_group(from, what.group))
     return;
+  last_slot_.ask(from); // It may have refused our question before it had this group.
   if (const auto wrong = operations_.check(what.delivered))
     return out_.refuse(from, *wrong);
   totality_.on_vector(from, what.delivered);
@@ -90,7 +109,17 @@ void replica::on_page(const peer_id& from, const anti_entropy_page& page) {
   });
 }
 
+void replica::on_retired(const peer_id& member) {
+  if (!view_.is_member(member) || reachable_.erase(member) == 0)
+    return;
+  memory_.members.view.retired.insert(member);
+  out_.log(warn, "[MBR] {} has lost data and signs nothing more, so it counts as away", short_name(member));
+}
+
 void replica::on_connected(const peer_id& peer) {
+  reachable_.insert(peer);
+  memory_.members.view.retired.erase(peer);
+  last_slot_.ask(peer);
   voting_.on_connected(peer);
   approvals_.send_to(peer);
   accusations_.on_connected(peer);
@@ -100,6 +129,9 @@ void replica::on_connected(const peer_id& peer) {
 }
 
 void replica::on_disconnected(const peer_id& peer) {
+  reachable_.erase(peer);
+  memory_.members.view.retired.erase(peer);
+  consents_.forget(peer);
   totality_.on_disconnected(peer);
   anti_entropy_.on_disconnected(peer);
   page_server_.on_disconnected(peer);
@@ -129,6 +161,7 @@ void replica::on_event(const effect& event) {
                [&](const suspected& one) { accusations_.on_evidence(self_, one.what); },
                // If this fails because we have voted for something else, `accusations` tries again.
                [&](const expel& one) { ask_for({membership::change_kind::leave, one.who}, [](auto) {}); },
+               [&](const promise_lost&) { last_slot_.on_promise_lost(); },
                [&](const log_failed&) { on_log_failed(); }, [](const auto&) {}, // an order for the actor
              },
              event);
@@ -152,6 +185,7 @@ void replica::on_group_changed() {
   if (memory_.lost)
     return;
   lock_import_.on_members_changed();
+  last_slot_.on_members_changed();
   for (const auto& source : memory_.all_sources()) {
     on_progress(source);
     deliveries_.on_progress(source);
@@ -173,7 +207,7 @@ void replica::execute(request_id id, std::vector<command> commands, answer_when 
   operations_.submit(id, std::move(commands), when);
 }
 
-void replica::change_members(request_id id, const membership::reconfig& change, bool forced) {
+void replica::change_members(request_id id, const membership::reconfig& change, bool forced, bool keeps_quorum) {
   const bool joins = change.kind == membership::change_kind::join;
   out_.log(info, "[P2P] {} actor: {}",
            forced ? (joins ? "Trusting" : "Untrusting")
@@ -182,6 +216,9 @@ void replica::change_members(request_id id, const membership::reconfig& change, 
   const auto done = [this, id](std::optional<membership::membership_errc> wrong) {
     wrong ? out_.push(answer{id, {std::string{name(*wrong)}}}) : answer_when_stored(id);
   };
+  if (!forced && keeps_quorum && view_.is_member(self_) &&
+      agreement::vote_warning(view_.voters(), reachable_, change.who, joins))
+    return done(membership::membership_errc::quorum_at_risk);
   forced ? done(voting_.force(change)) : ask_for(change, done);
 }
 

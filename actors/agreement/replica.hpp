@@ -10,6 +10,7 @@
 #include "actors/agreement/checkpoint/state_transfer.hpp"
 #include "actors/agreement/group/accusations.hpp"
 #include "actors/agreement/group/approvals.hpp"
+#include "actors/agreement/sync/last_slot.hpp"
 #include "actors/agreement/sync/lock_export.hpp"
 #include "actors/agreement/sync/page_server.hpp"
 #include "actors/agreement/sync/totality.hpp"
@@ -28,8 +29,10 @@ public:
 
   // ---- from the user. If there is an id, an `answer` with it follows.
   void execute(request_id id, std::vector<command> commands, answer_when when);
-  /// `forced`: trust or untrust. Otherwise join or leave.
-  void change_members(request_id id, const membership::reconfig& change, bool forced);
+  expected<operation_status, brb_errc> status_of(std::string id) { return operations_.status_of(std::move(id)); }
+  /// `forced`: trust or untrust. Otherwise join or leave, which `keeps_quorum` refuses if the group could then
+  /// decide nothing.
+  void change_members(request_id id, const membership::reconfig& change, bool forced, bool keeps_quorum = false);
   /// Starts anti-entropy with a peer. Fails if too many are asked already.
   std::optional<brb_errc> catch_up(const peer_id& peer);
   /// Sends again what has not been acknowledged.
@@ -44,23 +47,27 @@ public:
   void flush();
 
 private:
+  void trust_founders();
   void on_request(const peer_id& from, const send_ptr& what);
   void on_fragment(const peer_id& from, const fragment_ptr& what);
   void on_vector(const peer_id& from, const delivered_message& what);
   void on_page(const peer_id& from, const anti_entropy_page& page);
+  void on_retired(const peer_id& member);
   void on_progress(const peer_id& source);
   void on_group_changed();
   void ask_for(const membership::reconfig& change, const membership::completion& done);
   void answer_when_stored(request_id id);
   void on_log_failed();
 
+  std::set<peer_id> reachable_{self_}; ///< the peers actor limits them
   ledger ledger_{options_, memory_};
   membership::consents consents_{*this};
   membership::voting voting_{*this, consents_};
-  membership::approvals approvals_{*this, consents_, voting_};
+  membership::approvals approvals_{*this, consents_, voting_, reachable_};
   accusations accusations_{*this};
   lock_import lock_import_{*this};
   lock_export lock_export_{*this, lock_import_};
+  last_slot last_slot_{*this, lock_import_, reachable_};
   operations operations_{*this, ledger_};
   fragments fragments_{*this};
   locks locks_{*this, ledger_, lock_import_};

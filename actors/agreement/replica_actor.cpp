@@ -83,6 +83,8 @@ void replica_shell::start() {
   self_->set_exit_handler([this](caf::exit_msg& told) {
     if (!failed(told.reason))
       return;
+    if (const auto waiting = memory_.counters.waiting_commands.exchange(0); waiting > 0)
+      context_.line(log_level::warn, fmt::format("[BRB] agreement ends, and drops {} operations that it has not promised yet", waiting));
     // The last deliveries may still wait for their write.
     if (const auto& rest = memory_.unsynced; told.reason == caf::exit_reason::user_shutdown && !rest.empty())
       send(self_, links_.store, persist_order{{{}, {rest.begin(), rest.end()}}, persist_taker{}});
@@ -162,8 +164,10 @@ void replica_shell::carry_out(persist& order) {
 
 void replica_shell::carry_out(save_checkpoint& order) {
   const auto& covered = order.what.delivered();
+  auto records = records_of(order.what);
+  std::ranges::move(order.ids.changes, std::back_inserter(records));
   send(self_, links_.store,
-       store::supersede_order{order.id, persist_taker{self_}, records_of(order.what), still_binding(covered),
+       store::supersede_order{order.id, persist_taker{self_}, std::move(records), still_binding(covered, order.ids.up_to),
                               encode(promise{covered_promise{covered}})});
 }
 
@@ -232,7 +236,7 @@ replica_inside::behavior_type replica_shell::behaviour() {
       auto promised = self_->make_response_promise<executed>();
       const auto deliver = [promised](executed result) mutable { promised.deliver(std::move(result)); };
       const auto done = std::make_shared<sure_answer<executed>>(deliver, executed{{replica_restarted}});
-      feed([&] { replica_->change_members(open(done, 1), wanted.what, wanted.forced); });
+      feed([&] { replica_->change_members(open(done, 1), wanted.what, wanted.forced, wanted.keeps_quorum); });
       return promised;
     },
     [this](const catch_up_from& wanted) {
@@ -243,6 +247,11 @@ replica_inside::behavior_type replica_shell::behaviour() {
     [this](retry_all) {
       feed([&] { replica_->retry(); });
       return executed{{""}};
+    },
+    [this](get_operation& asked) {
+      operation_told told{operation_status::unknown};
+      feed([&] { told.status = replica_->status_of(std::move(asked.id)); });
+      return told;
     },
     [this](const read_value& asked) { return read(asked.question); },
     [this](get_view) { return view_message{std::make_shared<const membership::view>(memory_.members.view)}; },

@@ -46,6 +46,14 @@ inline execute make_execute(std::vector<command> what, answer_when when, std::fu
 struct change_members {
   membership::reconfig what;
   bool forced = false;
+  bool keeps_quorum = false; ///< refuse a join or leave after which the group could decide nothing
+};
+/// Request: what has become of the operation with this id.
+struct get_operation {
+  std::string id;
+};
+struct operation_told {
+  expected<operation_status, brb_errc> status;
 };
 /// Request: catch up from this peer.
 struct catch_up_from {
@@ -77,7 +85,7 @@ struct dump_text {
 using replica_handle =
   handle<takes<frames_received>, takes<execute>, takes<peer::joined>, takes<peer::left>,
          answers<executed, change_members>, answers<executed, catch_up_from>, answers<executed, retry_all>,
-         answers<value_read, read_value>, answers<view_message, get_view>, answers<dump_text, get_dump>>;
+         answers<value_read, read_value>, answers<view_message, get_view>, answers<dump_text, get_dump>, answers<operation_told, get_operation>>;
 
 struct replica_links {
   peer::peers_handle peers;

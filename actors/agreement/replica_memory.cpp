@@ -50,6 +50,8 @@ struct recall {
     memory.members.freeze(approved.what.group);
     memory.own_approvals = approved.what.all;
   }
+  void operator()(const named_promise& named) const { memory.ids.remember(named); }
+  void operator()(const retired_promise&) const { memory.members.view.has_lost_promises = true; }
   void operator()(const covered_promise&) const {} // only matters if the checkpoint is lost: recovery.cpp
 };
 

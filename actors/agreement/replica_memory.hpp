@@ -4,6 +4,7 @@
 // needs no disk. Only the running replica uses it, except for the atomic members.
 #pragma once
 
+#include "actors/agreement/broadcast/operation_ids.hpp"
 #include "actors/agreement/checkpoint/stable_checkpoint.hpp"
 #include "actors/agreement/group/member_history.hpp"
 #include "actors/agreement/packet.hpp"
@@ -28,6 +29,7 @@ struct source_memory {
   generation answered;                      ///< we lock no new slot under an older generation
 
   std::uint64_t delivered() const { return forgotten + certificates.size(); }
+  std::uint64_t last_locked() const { return locks.empty() ? delivered() : locks.rbegin()->first; }
   /// Null if the slot is not delivered, or forgotten.
   certificate_ptr certificate_of(std::uint64_t sequence) const;
 };
@@ -76,6 +78,8 @@ public:
   std::vector<membership::approval> own_approvals; ///< the oldest comes first
   std::map<peer_id, equivocation> evidence; ///< by source
   std::map<peer_id, source_memory> sources;
+  operation_ids ids;
+  bool has_last_slot_quorum = false; ///< of the current members (sync/last_slot.hpp)
   stable_checkpoint checkpoint;
   /// While this is set, the node does not know all of its promises, and makes no new ones about slots.
   std::optional<lost_checkpoint> lost;

@@ -24,6 +24,9 @@ protected:
     return view_.group == group;
   }
 
+  /// Whether this node may use its next sequence number (sync/last_slot.hpp).
+  bool knows_last_slot() const { return !options_.may_have_signed || memory_.has_last_slot_quorum; }
+
   void log_handling(const peer_id& from) const {
     if (out_.verbose)
       out_.log(info, "[BRB] handling packet from {}->{}", short_name(from), short_name(self_));

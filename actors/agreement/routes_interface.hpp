@@ -9,6 +9,6 @@ namespace troupe::agreement {
 std::vector<api_route> group_routes(const group& of);
 
 /// The answer to an error of group::execute.
-http_response failed_command_response(const std::string& error);
+http_response failed_command_response(const std::string& error, bool has_id = false);
 
 } // namespace troupe::agreement

@@ -68,6 +68,8 @@ struct stored_state {
   /// Storages for files and chunks, by name, in place of the data directory. May be null.
   std::function<std::shared_ptr<store::storage>(const std::string& name)> values = nullptr;
   std::vector<std::string> remarks = {}; ///< log lines about damage that was found and repaired
+  bool has_new_key = false;              ///< This start has made the node's key.
+  std::filesystem::path key_file = {};   ///< of the setting node.key; empty if the node has made its key
 };
 
 /// Gets the text to print, or an error line. Called once, from any thread.
@@ -96,6 +98,11 @@ struct console_command {
   std::function<void(const std::vector<std::string>& arguments,
                      std::function<void(std::optional<std::string>)>)>
     confirm = nullptr;
+  /// Runs in place of `run` when the user has repeated the command after that warning. May be null.
+  decltype(run) run_confirmed = nullptr;
+  /// The command may end with a word such as `--id=invoice-17`, which `run` gets after the arguments.
+  bool takes_id = false;
+  static constexpr std::string_view id_flag = "--id=";
 };
 
 /// A condition for the console's `wait`, such as `wait voting 3`.

@@ -15,6 +15,9 @@ constexpr std::size_t forced_body = 8 + 1 + 32; ///< generation (little endian),
 constexpr std::size_t covered_entry = 32 + 8;   ///< key, sequence (little endian)
 constexpr std::uint8_t lock_promise_kind = 4;
 constexpr std::uint8_t covered_promise_kind = 9;
+constexpr std::uint8_t named_promise_kind = 11;
+constexpr std::size_t named_head = 8 + 8 + 8; ///< sequence, previous, time (little endian)
+constexpr std::size_t named_entry = sizeof(id_hash) + sizeof(command_hash);
 
 void put(bytes& out, std::uint64_t value) {
   for (unsigned shift = 0; shift < 64; shift += 8)
@@ -80,6 +83,29 @@ expected<promise, errc> read_covered(byte_view body) {
     std::memcpy(&key, body.data(), sizeof(key));
     if (!result.up_to.emplace(actor_of(key), get(body.subspan(sizeof(key)))).second)
       return unexpected(errc::malformed);
+  }
+  return result;
+}
+
+bytes named(const named_promise& what) {
+  bytes body;
+  for (const auto number : {what.sequence, what.previous, what.delivered_ms})
+    put(body, number);
+  for (const auto& [id, command] : what.all) {
+    body.insert(body.end(), id.begin(), id.end());
+    body.insert(body.end(), command.begin(), command.end());
+  }
+  return body;
+}
+
+expected<promise, errc> read_named(byte_view body) {
+  if (body.size() < named_head || (body.size() - named_head) % named_entry != 0)
+    return unexpected(errc::malformed);
+  named_promise result{get(body), get(body.subspan(8)), get(body.subspan(16))};
+  for (body = body.subspan(named_head); !body.empty(); body = body.subspan(named_entry)) {
+    auto& [id, command] = result.all.emplace_back();
+    std::copy_n(body.begin(), id.size(), id.begin());
+    std::copy_n(body.subspan(id.size()).begin(), command.size(), command.begin());
   }
   return result;
 }
@@ -157,6 +183,8 @@ struct encoder {
   bytes operator()(const approved_promise& what) const {
     return seal_promise(10, membership::encode(what.what).view());
   }
+  bytes operator()(const named_promise& what) const { return seal_promise(named_promise_kind, named(what)); }
+  bytes operator()(const retired_promise&) const { return seal_promise(12, {}); }
 };
 
 slot_name slot_of(const wire::OperationHeader& header) {
@@ -184,6 +212,13 @@ std::optional<brb::delivered_vector> covered_by(byte_view record) {
     return std::nullopt;
   auto read = read_covered(record.subspan(promise_head_size));
   return read ? std::optional{std::get<covered_promise>(*read).up_to} : std::nullopt;
+}
+
+std::optional<std::uint64_t> slot_named_by(byte_view record) {
+  if (kind_of(record) != named_promise_kind || record.size() < promise_head_size + named_head ||
+      !readable(record))
+    return std::nullopt;
+  return get(record.subspan(promise_head_size));
 }
 
 bytes encode(const promise& what) {
@@ -215,6 +250,10 @@ expected<promise, errc> decode_promise(byte_view record, std::string_view networ
     return read_covered(body);
   case 10:
     return read_frame<wire::OpenApprovals, approved_promise>(body);
+  case named_promise_kind:
+    return read_named(body);
+  case 12:
+    return promise{retired_promise{}};
   default:
     return unexpected(errc::bad_record);
   }

@@ -60,9 +60,27 @@ struct approved_promise {
   membership::open_approvals what;
 };
 
-using promise =
-  std::variant<forced_promise, own_vote_promise, decided_promise, lock_promise, delivered_promise,
-               equivocation_promise, imported_promise, answered_promise, covered_promise, approved_promise>;
+using id_hash = std::array<std::uint8_t, 16>;
+using command_hash = std::array<std::uint8_t, 8>;
+struct named_operation {
+  id_hash id;
+  command_hash command;
+};
+/// The ids of the operations in one of our own slots. Stored before its lock; a later record for the slot
+/// replaces an earlier one.
+struct named_promise {
+  std::uint64_t sequence = 0;
+  std::uint64_t previous = 0;     ///< the slot with ids before this one, so that a loss shows; 0: none
+  std::uint64_t delivered_ms = 0; ///< since 1970; only in the record store
+  std::vector<named_operation> all = {};
+};
+
+/// The group knows a promise of this node that its log lacks. So the node signs nothing more.
+struct retired_promise {};
+
+using promise = std::variant<forced_promise, own_vote_promise, decided_promise, lock_promise, delivered_promise,
+                             equivocation_promise, imported_promise, answered_promise, covered_promise,
+                             approved_promise, named_promise, retired_promise>;
 
 /// Effect: the promise is stored. The shell keeps it so that a restarted actor gets it back.
 struct remember {
@@ -77,6 +95,8 @@ struct slot_name {
 std::optional<slot_name> slot_of(byte_view record);
 /// The vector of a covered_promise. Nothing for other records.
 std::optional<brb::delivered_vector> covered_by(byte_view record);
+/// The sequence number of a named_promise. Nothing for other records.
+std::optional<std::uint64_t> slot_named_by(byte_view record);
 
 bytes encode(const promise& what);
 expected<promise, agreement_codec_errc> decode_promise(byte_view record, std::string_view network);

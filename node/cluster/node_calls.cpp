@@ -56,7 +56,7 @@ void execute(node& on, const words& line, const call_answer& done) {
     return run(*arguments); // at once: commands of the node itself need it
   on.peers([kinds = what->arguments, run, arguments = *arguments,
             done](const std::vector<peer_status>& known) mutable {
-    for (std::size_t i = 0; i < arguments.size(); ++i)
+    for (std::size_t i = 0; i < std::min(arguments.size(), kinds.size()); ++i)
       if (kinds[i] == console_command::argument::peer) {
         const auto who = repl::resolve(arguments[i], known);
         if (!who)

@@ -61,6 +61,14 @@ std::optional<std::string> surplus_warning(const console_command& command,
 expected<std::vector<std::string>, explained> arguments_of(const console_command& what,
                                                            const std::vector<std::string>& words) {
   std::vector<std::string> given{words.begin() + 1, words.end()};
+  if (what.takes_id && !given.empty() && given.back().starts_with(console_command::id_flag)) {
+    auto others = arguments_of(what, {words.begin(), words.end() - 1});
+    if (given.back() == console_command::id_flag || (others && others->size() > what.arguments.size()))
+      return unexpected(explained{"[REPL] give one id, as in --id=invoice-17"});
+    if (others)
+      others->push_back(given.back());
+    return others;
+  }
   const auto count = what.arguments.size();
   if (count > 0 && what.arguments.back() == console_command::argument::rest)
     while (given.size() > count) {

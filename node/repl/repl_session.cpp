@@ -110,7 +110,7 @@ session::after session::run(std::string_view line) {
 
 void session::run(const console_command& what, const std::vector<std::string>& words) {
   auto arguments = arguments_of(what, words);
-  for (std::size_t i = 0; arguments && i < arguments->size(); ++i)
+  for (std::size_t i = 0; arguments && i < std::min(arguments->size(), what.arguments.size()); ++i)
     if (what.arguments[i] == console_command::argument::peer) {
       auto who = resolve(arguments->at(i), peers_of(node_));
       if (!who)
@@ -121,12 +121,13 @@ void session::run(const console_command& what, const std::vector<std::string>& w
     return fail(arguments.error().text);
   if (const auto warning = surplus_warning(what, words))
     out_.say(*warning);
+  const auto& action = what.run_confirmed && warned_ == line_ ? what.run_confirmed : what.run;
   if (held_back(what, *arguments))
     return;
   auto answer = std::make_shared<std::promise<expected<std::string, explained>>>();
   auto waiting = answer->get_future();
   const trace_step traced{node_.links().context, std::string{what.name}};
-  what.run(*arguments,
+  action(*arguments,
            [answer](expected<std::string, explained> told) { answer->set_value(std::move(told)); });
   if (waiting.wait_for(what.timeout) == std::future_status::ready)
     return show(waiting.get());

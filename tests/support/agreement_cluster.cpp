@@ -50,9 +50,10 @@ void agreement_node::restart() {
                                                            driver_->options.type, cluster_network, remarks)
                                                 .value());
   next->options = driver_->options;
+  next->options.may_have_signed = true;
   next->records = std::move(records);
-  if (const auto& saved = next->memory->checkpoint; saved.proof)
-    static_cast<void>(next->checkpoint_store.write(brb::records_of(saved)));
+  for (const auto& stored : driver_->checkpoint_store.scan(as_bytes("\1"), {}, SIZE_MAX).value())
+    static_cast<void>(next->checkpoint_store.write({{stored.key, stored.value}}));
   driver_ = std::move(next);
   alive = true;
   start();
@@ -104,9 +105,9 @@ void agreement_node::die_if_told(const persist& order) {
     }
 }
 
-std::string agreement_node::change(membership::change_kind kind, std::size_t other, bool forced) {
+std::string agreement_node::change(membership::change_kind kind, std::size_t other, bool forced, bool keeps_quorum) {
   last_change_.reset();
-  feed([&] { replica_->change_members(for_change, {kind, actor_number(other)}, forced); });
+  feed([&] { replica_->change_members(for_change, {kind, actor_number(other)}, forced, keeps_quorum); });
   return last_change_.value_or("");
 }
 
@@ -123,6 +124,10 @@ void agreement_node::execute(std::string action, std::uint64_t value, brb::answe
 
 void agreement_node::execute(command what, brb::answer_when when) {
   feed([&] { replica_->execute(for_execute, {what}, when); });
+}
+
+void agreement_node::disconnect(std::size_t other) {
+  feed([&] { replica_->on_disconnected(actor_number(other)); });
 }
 
 void agreement_node::ask(std::size_t other) {

@@ -26,6 +26,10 @@ public:
   /// The answer is appended to `answers`.
   void execute(std::string action, std::uint64_t value, brb::answer_when when = brb::answer_when::promised);
   void execute(command what, brb::answer_when when = brb::answer_when::promised);
+  /// A join or leave as users ask for it, which fails if it would cost the quorum.
+  std::string change_carefully(membership::change_kind kind, std::size_t other) { return change(kind, other, false, true); }
+  auto status_of(std::string operation) { return replica_->status_of(std::move(operation)); }
+  void disconnect(std::size_t other); ///< It only tells the replica. Packets still pass.
   void ask(std::size_t other); ///< anti-entropy
   void retry();
   void receive(const peer_id& from, const brb::packet& what);
@@ -55,7 +59,7 @@ private:
   void feed(const brb::outbox::task& input);
   void carry_out(const brb::effect& order);
   void die_if_told(const persist& order);
-  std::string change(membership::change_kind kind, std::size_t other, bool forced);
+  std::string change(membership::change_kind kind, std::size_t other, bool forced, bool keeps_quorum = false);
 
   agreement_cluster& cluster_;
   const std::size_t number_;

@@ -170,7 +170,7 @@ void machine_driver::finish_write(bool stored) {
     return out.on_result(persisted{promises->id, stored});
   }
   const auto& saved = std::get<brb::save_checkpoint>(order);
-  out.on_result(persisted{saved.id, stored && checkpoint_store.write(brb::records_of(saved.what))});
+  out.on_result(persisted{saved.id, stored && checkpoint_store.write(brb::records_of(saved.what)) && checkpoint_store.write(saved.ids.changes)});
 }
 
 void machine_driver::answer_job(std::size_t which) {

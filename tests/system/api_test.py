@@ -8,6 +8,7 @@ import http.client
 import json
 import os
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -162,9 +163,69 @@ class Agreement(WithNodes):
         verdict = f"not healthy: the group cannot decide: it needs 2 of its 2 members, and this node cannot reach {missing}"
         eventually(lambda: self.assertIn(verdict, first.ask("health")))
 
+    def test_a_transfer_with_an_id_is_paid_once(self) -> None:
+        def pay(amount: int, key: str = "invoice/17") -> int:
+            body = json.dumps({"action": "transfer", "arguments": [payee.id, amount]})
+            connection = http.client.HTTPConnection(payer.api, timeout=PATIENCE_S)
+            self.addCleanup(connection.close)
+            connection.request("POST", "/api/v1/agreement/execute", body, {"Idempotency-Key": key})
+            return connection.getresponse().status
+
+        def status(key: str) -> str:
+            return str(payer.json(f"/api/v1/agreement/operation?id={key}")["status"])
+
+        settings = self.folder / "payer.toml"
+        settings.write_text('[agreement]\ntype = "at2"\nopening_balance = 100\ncheckpoint_every = 1\n')
+        payer = self.node("payer", "--config", str(settings))
+        payer.ask("trust me", "open 100")
+        group = self.folder / "group.toml"
+        group.write_bytes(payer.http("/api/v1/agreement/file"))
+        payee = self.node("payee", "--config", str(group), "--peer", payer.address)
+        payer.wait_until("peers 2")
+        payer.ask(f"join {payee.id}")
+        payee.wait_until("voting 2")
+        expect(self.post(payee, "execute", "open", 100), (200, {}))
+        eventually(lambda: expect(self.post(payer, "ask", "balance", payee.id), (200, {"value": "100"})))
+        expect([pay(1, f"small-{number}") for number in range(5)], [200] * 5)
+
+        payee.stop()
+        expect((pay(10), status("invoice%2F17")), (503, "waiting"))
+        payer.process.kill()
+        payer.process.wait()
+        payer = self.node("payer", "--config", str(settings))
+        payee = self.node("payee", "--config", str(group), "--peer", payer.address)
+        eventually(lambda: expect(pay(10), 200))
+        expect((pay(1, "small-0"), pay(11), status("invoice%2F17"), status("other")), (200, 422, "delivered", "unknown"))
+        payer.ask(f"transfer {payee.id} 10 --id=invoice/17")
+        expect(payer.ask("operation small-1", "balance me").split(), ["delivered", "85"])
+
+    def test_a_member_that_has_lost_promises_signs_nothing(self) -> None:
+        key = self.folder / "member.key"
+        subprocess.run([TROUPE, "keygen", key], stdout=subprocess.DEVNULL, check=True)
+        settings = self.folder / "member.toml"
+        settings.write_text(f'[node]\nkey = "{key}"\n')
+        founder = self.node("founder")
+        founder.ask("trust me")
+        flags = ("--config", str(settings), "--peer", founder.address)
+        member = self.node("member", *flags)
+        join(founder, member, founder, 2)
+        expect(self.post(member, "execute", "add", 1), (200, {}))
+        member.stop()
+        shutil.copytree(member.folder, self.folder / "backup")
+        member = self.node("member", *flags)
+        eventually(lambda: expect(self.post(member, "execute", "add", 2), (200, {})))
+        member.stop()
+        with self.assertRaisesRegex(RuntimeError, "this key belongs to a member of a group"):
+            self.node("empty", *flags)
+        restored = self.node("backup", *flags)
+        eventually(lambda: expect(self.post(restored, "execute", "add", 3), (409, {"error": "PromisesLost"})))
+        self.assertIn("signs nothing more", restored.ask("health"))
+
     def test_a_newcomer_learns_the_founders_and_has_to_trust_them(self) -> None:
         founder = self.node("founder")
         founder.ask("trust me")
+        response, answer = fetch(founder.api, "POST", f"/api/v1/agreement/leave/{founder.id}")
+        expect((response.status, b"QuorumAtRisk" in answer), (409, True))
         member = self.node("member", "--peer", founder.address)
         join(founder, member, founder, 2)
         founder.ask("leave me")
@@ -176,7 +237,7 @@ class Agreement(WithNodes):
         new = self.node("new", "--peer", member.address)
         member.wait_until("peers 2")
         self.assertIn("JoinWithoutConsent", member.ask(f"join {new.id}"))
-        new.ask(*re.findall(r"trust \w+", member.ask("founders")))
+        new.ask(*(f"trust {found}" for found in re.findall(r"12D3KooW\w+", member.ask("group"))))
         member.ask(f"join {new.id}")
         new.wait_until("voting 2")
         expect(self.post(new, "execute", "add", 1), (200, {}))

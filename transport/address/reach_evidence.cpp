@@ -41,7 +41,8 @@ void reach_evidence::link_down(link_id down, time_point now) {
   auto alike =
     std::views::filter(dialled_until_, [&](const auto& each) { return each.first.first == from.first; });
   if (std::cmp_greater(std::ranges::distance(alike), networks_min))
-    dialled_until_.erase(std::ranges::min_element(alike, {}, [](const auto& each) { return each.second; }).base());
+    dialled_until_.erase(
+      std::ranges::min_element(alike, {}, [](const auto& each) { return each.second; }).base());
 }
 
 std::optional<reach_evidence::distance> reach_evidence::farthest(direction dialled, time_point now) const {
@@ -58,7 +59,8 @@ std::optional<reach_evidence::distance> reach_evidence::farthest(direction diall
 bool reach_evidence::is_open_to_all(time_point now) const {
   if (!relayed_callers_.empty() || now < relay_needed_until_)
     return false;
-  const auto least = std::max(farthest(direction::outbound, now).value_or(distance::routed), distance::routed);
+  const auto least =
+    std::max(farthest(direction::outbound, now).value_or(distance::routed), distance::routed);
   std::set<std::string_view> networks;
   for (const auto& [id, one] : witnesses_)
     if (one.dialled == direction::inbound && one.from.first >= least && networks.size() < networks_min)

@@ -15,7 +15,8 @@ class reach_evidence {
 public:
   /// An inbound link counts for so long after its end. It may only have given way to an outbound one.
   static constexpr duration memory = std::chrono::minutes{10};
-  /// A firewall may let a few partners in, so it takes callers from so many networks to show that all can dial.
+  /// A firewall may let a few partners in, so it takes callers from so many networks to show that all can
+  /// dial.
   static constexpr std::size_t networks_min = 8;
 
   /// `seen_at` is this node's end of the link, as the peer sees it.
@@ -23,7 +24,8 @@ public:
                 const std::vector<ip_network>& interfaces);
   void link_down(link_id down, time_point now);
 
-  /// Whether enough peers from beyond the subnets of this machine have dialled in, and none has needed a relay.
+  /// Whether enough peers from beyond the subnets of this machine have dialled in, and none has needed a
+  /// relay.
   bool is_open_to_all(time_point now) const;
   /// `announced` are the direct addresses that peers are told.
   reachability judge(const std::vector<multiaddr>& announced, std::vector<multiaddr> relayed,

@@ -59,6 +59,14 @@ std::string_view name(brb_errc code) {
     return "BadEncoding";
   case brb_errc::checkpoint_damaged:
     return "CheckpointDamaged";
+  case brb_errc::promises_lost:
+    return "PromisesLost";
+  case brb_errc::id_reused:
+    return "IdReused";
+  case brb_errc::too_many_ids:
+    return "TooManyIds";
+  case brb_errc::ids_lost:
+    return "IdsLost";
   }
   return "Unknown";
 }

@@ -36,6 +36,10 @@ enum class brb_errc : std::uint8_t {
   bad_fragment = 26,             ///< the fragment does not match its root, or is not the sender's
   bad_encoding = 27,             ///< the source's fragments are not the payload that its header names
   checkpoint_damaged = 30,       ///< this node waits for a new checkpoint and must neither echo nor propose
+  promises_lost = 31,            ///< this node has lost its data, and signs nothing more
+  id_reused = 32,                ///< the id belongs to another command
+  too_many_ids = 33,
+  ids_lost = 34, ///< the record store has lost ids, so this one may be a repeat
 };
 
 std::string_view name(brb_errc code);

@@ -49,6 +49,8 @@ std::optional<brb_errc> locks::check_request(const send_message& what, const slo
     return brb_errc::message_from_different_generation;
   if (!view_.is_member(what.header.source, what.gen))
     return brb_errc::source_is_not_voting_member;
+  if (view_.has_lost_promises)
+    return brb_errc::promises_lost;
   // After we have left, we no longer learn what others have locked.
   if (!view_.is_member(self_, what.gen) || !view_.is_member(self_))
     return brb_errc::we_are_not_voting_member;
@@ -111,7 +113,7 @@ void locks::sign_echo(slot& open, generation gen) {
 
 void locks::send_echoes(slot& open) {
   const auto& header = open.request->header;
-  if (open.at != stage::locked || !imports_.allows(header) || !view_.is_member(self_))
+  if (open.at != stage::locked || !imports_.allows(header) || !view_.is_member(self_) || view_.has_lost_promises)
     return;
   for (auto& [gen, one] : open.echoes)
     if (one.seal && std::exchange(one.owed, false))

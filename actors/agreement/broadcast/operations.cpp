@@ -4,12 +4,15 @@
 namespace troupe::brb {
 
 operations::operations(const replica_part& shared, ledger& values)
-  : replica_part(shared), ledger_(values), shared_view_(std::make_shared<const membership::view>(view_)),
+  : replica_part(shared), ledger_(values), issued_(memory_.of(self_).last_locked()), shared_view_(std::make_shared<const membership::view>(view_)),
     resend_after_(options_.operation_resend_first), batch_timer_(out_, [this] { flush(); }),
     resend_timer_(out_, [this] {
       resend_requests({});
       resend_timer_.start(resend_after_ = std::min(2 * resend_after_, options_.resend_max));
     }) {
+  // A crash has come between these ids and their locks, so other operations will get the slots.
+  for (const auto sequence : memory_.ids.slots_after(issued_))
+    journal_.write(memory_.ids.promise_for(sequence, {}));
   on_progress();
 }
 
@@ -25,13 +28,93 @@ void operations::submit(request_id id, std::vector<command> commands, answer_whe
     return out_.push(answer{id, {}});
   const auto open = std::make_shared<request>(request{
     id, std::move(commands), when, out_.now(), out_.current().trace, std::vector<std::string>(count), count});
-  for (std::size_t index = 0; index < count; ++index)
-    if (queue_.size() < commands_max) {
-      queue_.push_back({open, index});
-    } else {
-      ++memory_.counters.overloaded;
-      finish({open, index}, name(brb_errc::overloaded));
-    }
+  expire_ids();
+  for (std::size_t index = 0; index < count; ++index) {
+    const auto& wanted = open->commands[index];
+    enqueue({open, index, wanted.id.empty() ? std::nullopt : std::optional{name_of(wanted)}});
+  }
+}
+
+void operations::enqueue(command_ref one) {
+  if (one.name && join_first(one))
+    return;
+  if (one.name && memory_.ids.has_gap())
+    return finish(one, name(brb_errc::ids_lost));
+  if (one.name && memory_.ids.size() + queued_ids_.size() >= options_.ids_max)
+    return finish(one, name(brb_errc::too_many_ids));
+  if (queue_.size() >= commands_max) {
+    ++memory_.counters.overloaded;
+    return finish(one, name(brb_errc::overloaded));
+  }
+  if (one.name)
+    queued_ids_.try_emplace(one.name->id, queued_id{one.name->command});
+  queue_.push_back(std::move(one));
+}
+
+/// Returns false if the id is new.
+bool operations::join_first(const command_ref& repeat) {
+  auto* const queued = queued_ids_.find(repeat.name->id);
+  const auto* const known = memory_.ids.find(repeat.name->id);
+  if (known == nullptr && queued == nullptr)
+    return false;
+  // Repeats beyond the limit get no answer, which their callers take for "may still happen".
+  const auto wait_in = [&](std::vector<command_ref>& others) {
+    if (others.size() < commands_max)
+      others.push_back(repeat);
+  };
+  if (repeat.name->command != (known != nullptr ? known->command : queued->command))
+    finish(repeat, name(brb_errc::id_reused));
+  else if (known == nullptr)
+    wait_in(queued->repeats);
+  else if (const auto open = slots_.find(known->sequence); open == slots_.end())
+    finish(repeat, known->sequence <= memory_.of(self_).delivered() ? "" : name(brb_errc::checkpoint_damaged));
+  else if (open->second.started && repeat.of->when == answer_when::promised)
+    finish(repeat, {});
+  else
+    wait_in(open->second.commands);
+  return true;
+}
+
+expected<operation_status, brb_errc> operations::status_of(std::string id) {
+  using enum operation_status;
+  expire_ids();
+  const auto hash = name_of({{}, {}, std::move(id)}).id;
+  if (const auto* const known = memory_.ids.find(hash))
+    return known->sequence <= memory_.of(self_).delivered() ? delivered
+           : view_.is_member(self_)                         ? waiting
+                                                            : suspended;
+  if (queued_ids_.contains(hash))
+    return waiting;
+  if (memory_.ids.has_gap() || view_.has_lost_promises)
+    return unexpected(view_.has_lost_promises ? brb_errc::promises_lost : brb_errc::ids_lost);
+  // After a restore from a backup, the operation may be one that the log lacks.
+  return knows_last_slot() || !view_.is_member(self_) ? unknown : waiting;
+}
+
+// A wall clock that steps forward must not make the node forget.
+void operations::expire_ids() {
+  const auto in_ms = [](duration span) {
+    return static_cast<std::uint64_t>(span / std::chrono::milliseconds{1});
+  };
+  const auto now_ms = std::min(options_.wall_ms(), started_ms_ + in_ms(out_.now() - started_));
+  memory_.ids.expire(now_ms - std::min(now_ms, in_ms(options_.keep_ids)));
+}
+
+/// Takes the first command out of the queue, with its repeats.
+void operations::dequeue(std::vector<command_ref>& into) {
+  into.push_back(std::move(queue_.front()));
+  queue_.pop_front();
+  if (const auto named = into.back().name) {
+    std::ranges::move(queued_ids_.find(named->id)->repeats, std::back_inserter(into));
+    queued_ids_.erase(named->id);
+  }
+}
+
+void operations::refuse_first(std::string_view why) {
+  std::vector<command_ref> refused;
+  dequeue(refused);
+  for (const auto& one : refused)
+    finish(one, why);
 }
 
 void operations::finish(const command_ref& which, std::string_view outcome) {
@@ -42,13 +125,15 @@ void operations::finish(const command_ref& which, std::string_view outcome) {
 }
 
 void operations::refuse_waiting(brb_errc why, time_point queued_until) {
-  for (; !queue_.empty() && queue_.front().of->since <= queued_until; queue_.pop_front())
-    finish(queue_.front(), name(why));
+  while (!queue_.empty() && queue_.front().of->since <= queued_until)
+    refuse_first(name(why));
 }
 
 // ---- batches
 
 std::optional<brb_errc> operations::why_not_now() const {
+  if (view_.has_lost_promises)
+    return brb_errc::promises_lost;
   if (memory_.lost)
     return brb_errc::checkpoint_damaged;
   if (!view_.group)
@@ -72,6 +157,8 @@ void operations::flush() {
   while (!queue_.empty()) {
     if (const auto wrong = why_not_now()) {
       refuse_waiting(*wrong, out_.now());
+    } else if (!knows_last_slot()) {
+      break;
     } else if (slots_.size() >= pipeline_max) {
       refuse_waiting(brb_errc::source_already_has_pending_msg, out_.now() - command_patience);
       if (!queue_.empty())
@@ -101,16 +188,18 @@ void operations::cut_batch() {
   auto made = ledger_.prepare(sequence, commands, before);
   overflowed_ = made.errors.size() < commands.size();
   std::vector<command_ref> taken;
+  std::vector<named_operation> names;
   for (const auto& outcome : made.errors) {
-    if (outcome.empty())
-      taken.push_back(std::move(queue_.front()));
-    else
-      finish(queue_.front(), outcome);
-    queue_.pop_front();
+    if (outcome.empty() && queue_.front().name)
+      names.push_back(*queue_.front().name);
+    outcome.empty() ? dequeue(taken) : refuse_first(outcome);
   }
   if (taken.empty())
     return;
 
+  issued_ = sequence;
+  if (!names.empty())
+    journal_.write(memory_.ids.promise_for(sequence, std::move(names)));
   memory_.members.freeze(*view_.group);
   const operation_header header{*view_.group,         self_,          sequence, view_.gen,
                                 sha256(made.payload), made.operations};
@@ -152,11 +241,17 @@ void operations::on_progress() {
   if (memory_.lost)
     return;
   const auto& own = memory_.of(self_);
+  if (std::exchange(issued_, std::max(issued_, own.delivered())) < own.delivered())
+    out_.push(promise_lost{});
   for (; !slots_.empty() && slots_.begin()->first <= own.delivered(); slots_.erase(slots_.begin())) {
     const auto& [sequence, done] = *slots_.begin();
     // It can only differ if this node has lost its disk, and with it the numbers that it had used.
     const auto agreed = own.certificate_of(sequence);
     const bool is_ours = !agreed || agreed->header == done.what->header;
+    if (!is_ours) {
+      journal_.write(memory_.ids.promise_for(sequence, {}));
+      out_.push(promise_lost{});
+    }
     for (const auto& one : done.commands)
       finish(one, is_ours ? "" : name(brb_errc::source_already_has_pending_msg));
     if (done.cut_at)
@@ -164,6 +259,7 @@ void operations::on_progress() {
     out_.push(stop_instance{sequence});
     resend_timer_.start(resend_after_ = options_.operation_resend_first);
   }
+  memory_.ids.on_delivered(own.delivered(), options_.wall_ms());
   // Locks of an earlier run.
   for (const auto& [sequence, lock] : own.locks)
     if (slots_.try_emplace(sequence, lock).second)
@@ -196,6 +292,14 @@ std::optional<brb_errc> operations::check(const delivered_vector& vector) const 
 }
 
 void operations::on_members_changed() {
+  std::size_t open_operations = 0;
+  for (const auto& [sequence, open] : slots_)
+    open_operations += open.what->header.operations;
+  if (open_operations > 0 && shared_view_->is_member(self_) && !view_.is_member(self_))
+    out_.log(warn,
+             "[BRB] this node has left the group before all its operations were delivered. Those that the "
+             "others have not signed yet ({} at most) only happen if it joins again",
+             open_operations);
   shared_view_ = std::make_shared<const membership::view>(view_);
   for (const auto& [sequence, open] : slots_)
     if (open.started)

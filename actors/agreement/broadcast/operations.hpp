@@ -18,13 +18,23 @@ constexpr duration command_patience = std::chrono::seconds{1};
 /// as a quorum can be reached), or once this node has delivered it.
 enum class answer_when : std::uint8_t { promised, delivered };
 
+/// What has become of the operation with an id.
+enum class operation_status : std::uint8_t {
+  unknown,   ///< It has not happened and never will, or its id has expired.
+  waiting,   ///< It may still happen.
+  suspended, ///< It waits, but this node is no member any more.
+  delivered,
+};
+
 class operations : replica_part {
 public:
   /// Continues our slots that are locked and not delivered.
   operations(const replica_part& shared, ledger& values);
 
-  /// Queues the commands. An `answer` follows when all of them have a result.
+  /// Queues the commands. An `answer` follows when all of them have a result. A command with a known id gets
+  /// the result of the first one.
   void submit(request_id id, std::vector<command> commands, answer_when when);
+  expected<operation_status, brb_errc> status_of(std::string id);
   /// Starts the batches that are due. Call it after a batch of inputs.
   void flush();
 
@@ -54,6 +64,11 @@ private:
   struct command_ref {
     std::shared_ptr<request> of;
     std::size_t index;
+    std::optional<named_operation> name = {};
+  };
+  struct queued_id {
+    command_hash command;
+    std::vector<command_ref> repeats = {};
   };
   struct slot {
     send_ptr what;
@@ -62,6 +77,11 @@ private:
     bool started = false;                   ///< it has an instance
   };
 
+  void enqueue(command_ref one);
+  bool join_first(const command_ref& repeat);
+  void dequeue(std::vector<command_ref>& into);
+  void refuse_first(std::string_view why);
+  void expire_ids();
   std::optional<brb_errc> why_not_now() const;
   duration wait_for_more() const;
   void cut_batch();
@@ -71,6 +91,10 @@ private:
 
   ledger& ledger_;
   std::deque<command_ref> queue_;
+  hash_map<id_hash, queued_id> queued_ids_;
+  std::uint64_t issued_; ///< our last sequence number that this node knows to have used
+  const time_point started_ = out_.now();
+  const std::uint64_t started_ms_ = options_.wall_ms();
   std::map<std::uint64_t, slot> slots_; ///< not delivered yet; pipeline_max
   batch_pacer pacer_;
   time_point last_cut_{};

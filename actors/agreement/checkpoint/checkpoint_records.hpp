@@ -20,7 +20,7 @@ expected<stable_checkpoint, explained> read_checkpoint(store::record_store& from
 unexpected<explained> unusable_checkpoint(std::string_view why);
 
 /// False for what the checkpoint replaces: locks and deliveries of slots it covers, and records of earlier
-/// checkpoints. Promises of other kinds stay for ever.
-std::function<bool(byte_view record)> still_binding(delivered_vector covered);
+/// checkpoints. The same holds for the ids of the slots before `ids_from`. Other promises stay for ever.
+std::function<bool(byte_view record)> still_binding(delivered_vector covered, std::uint64_t ids_from = 0);
 
 } // namespace troupe::brb

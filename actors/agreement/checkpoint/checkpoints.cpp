@@ -61,7 +61,7 @@ void checkpoints::on_checkpointed() {
 std::optional<time_point> checkpoints::own_turn() const {
   const auto& members = view_.voters();
   const auto own = members.find(self_);
-  if (own == members.end() || !first_delivery_ || saving_)
+  if (own == members.end() || !first_delivery_ || saving_ || view_.has_lost_promises)
     return std::nullopt;
   const std::size_t turned = memory_.checkpoint.proof ? memory_.checkpoint.proof->what.state[0] : 0;
   const auto quarters =
@@ -137,6 +137,8 @@ void checkpoints::on_vote(const peer_id& from, const checkpoint_vote& vote) {
 }
 
 void checkpoints::vote_for(const peer_id& member, const checkpoint_statement& what) {
+  if (view_.has_lost_promises)
+    return;
   if (statement_at(what.delivered, what.gen) != what)
     return log_divergence(member);
   // Its checkpoint would serve us, too. We wait only once, as a faulty member may never complete one.

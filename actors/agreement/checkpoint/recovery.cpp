@@ -117,10 +117,12 @@ recover(const store::opened_promises& log, store::record_store& records, const k
     if (const auto proof = read_proof(records); proof && *proof)
       memory->members.freeze((*proof)->what.group);
   }
+  memory->ids.load(records);
   if (!remember_all(decoded->promises, *memory) && decoded->has_gaps)
     return unexpected(
       explained{"a promise of the promise log is damaged: it said that an operation was delivered, and "
                 "too many were delivered behind it to be fetched again (start with a new data directory)"});
+  memory->ids.look_for_gaps();
   if (const auto group = memory->members.view.group; group && memory->lost)
     memory->members.freeze(*group);
   return memory;

@@ -2,13 +2,15 @@
 #include "actors/agreement/group/approvals.hpp"
 
 #include "actors/agreement/group/approval_rules.hpp"
+#include "actors/agreement/group/quorum_warning.hpp"
 #include "actors/agreement/group/vote_rules.hpp"
 #include "messages/codec/peer_id_text.hpp"
 
 namespace troupe::membership {
 
-approvals::approvals(const replica_part& shared, consents& joiners, voting& votes)
-  : replica_part(shared), consents_(joiners), voting_(votes),
+approvals::approvals(const replica_part& shared, consents& joiners, voting& votes,
+                     const std::set<peer_id>& reachable)
+  : replica_part(shared), consents_(joiners), voting_(votes), reachable_(reachable),
     repeat_timer_(out_, [this] { repeat(std::min(2 * repeat_after_, options_.resend_max)); }) {}
 
 bool approvals::is_open(const approval& given) const {
@@ -25,7 +27,8 @@ std::vector<approval> approvals::own_open() const {
 }
 
 void approvals::approve_if_listed(const reconfig& change) {
-  if (is_signing_in_advance_ || !options_.approved_in_advance.contains(change) || check_request(change))
+  if (approving_in_advance_.contains(change) || !options_.approved_in_advance.contains(change) ||
+      agreement::vote_warning(view_.voters(), reachable_, change.who, change.kind == change_kind::join))
     return;
   // An entry of a list counts once. Otherwise, one that the operator has forgotten would let a faulty member
   // undo what the group has decided since.
@@ -35,12 +38,16 @@ void approvals::approve_if_listed(const reconfig& change) {
                        });
   // The requests of others must not push out the approvals that the operator has typed.
   const auto own = own_open();
-  if (is_used || own.size() == approvals_max || std::ranges::count(own, change, &approval::change) > 0)
+  if (is_used || own.size() + approving_in_advance_.size() >= approvals_max ||
+      std::ranges::count(own, change, &approval::change) > 0)
     return;
-  out_.log(info, "[MBR] approves the request for {}, which is listed in the settings",
-           short_name(change.who));
-  is_signing_in_advance_ = true;
-  sign(change, [this](auto) { is_signing_in_advance_ = false; });
+  approving_in_advance_.insert(change);
+  approve(change, [this, change](auto wrong) {
+    approving_in_advance_.erase(change);
+    if (!wrong)
+      out_.log(info, "[MBR] approves the request for {}, which is listed in the settings",
+               short_name(change.who));
+  });
 }
 
 std::optional<membership_errc> approvals::check_request(const reconfig& change) const {
@@ -52,8 +59,8 @@ std::optional<membership_errc> approvals::check_request(const reconfig& change) 
 void approvals::approve(const reconfig& change, const completion& done) {
   if (const auto wrong = check_request(change))
     return done(wrong);
-  // The first sponsor asks the joiner, as a signature for a mistyped id could not be taken back.
-  if (change.kind == change_kind::join && !view_.requests.contains(change) && !consents_.held(change.who))
+  // Each sponsor asks the joiner, as an approval of a node that cannot vote could not be taken back.
+  if (change.kind == change_kind::join && !consents_.held(change.who))
     return consents_.ask(change.who, [=, this](auto wrong) { wrong ? done(wrong) : approve(change, done); });
   const auto own = own_open();
   if (const auto given = std::ranges::find(own, change, &approval::change);

@@ -13,7 +13,7 @@ constexpr std::size_t approval_checks_max = 4;
 
 class approvals : brb::replica_part {
 public:
-  approvals(const replica_part& shared, consents& joiners, voting& votes);
+  approvals(const replica_part& shared, consents& joiners, voting& votes, const std::set<peer_id>& reachable);
 
   /// `done` is called when the journal has this node's approval, or with the reason why there is none.
   void approve(const reconfig& change, const completion& done);
@@ -34,11 +34,12 @@ private:
 
   consents& consents_;
   voting& voting_;
+  const std::set<peer_id>& reachable_;
   std::map<peer_id, open_approvals> of_others_; ///< the last list of each current member
   std::multiset<peer_id> verifying_;
   std::map<peer_id, std::size_t>
     logged_; ///< requests of each member in this generation; the log gets the first ones
-  bool is_signing_in_advance_ = false;
+  std::set<reconfig> approving_in_advance_;
   duration repeat_after_{};
   brb::timer repeat_timer_;
 };

@@ -34,7 +34,7 @@ void consents::on_request(const peer_id& sponsor, const consent_request& what) {
     out_.log(info, "[MBR] {} invites this node. To take part, type trust ID for each founder of its group",
              short_name(sponsor));
   if (!options_.consents || !is_valid_in({what.first, what.last, {}}, what.first) ||
-      view_.group != what.group || signing_ >= consents_max) {
+      view_.group != what.group || view_.has_lost_promises || signing_ >= consents_max) {
     out_.log(info, "[MBR] not consenting to join the group of {}", short_name(sponsor));
     return out_.send(sponsor, consent_answer{what.group, std::nullopt});
   }

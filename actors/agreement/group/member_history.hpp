@@ -26,6 +26,7 @@ public:
   void decide(const signed_vote_ptr& vote);
   /// Fixes the group id for good, as a vote or an operation has used it. Only the first call counts.
   void freeze(const group_id& group);
+  bool is_frozen() const { return frozen_; }
 
   membership::view view;
 

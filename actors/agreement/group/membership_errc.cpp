@@ -43,6 +43,10 @@ std::string_view name(membership_errc code) {
     return "NotApproved";
   case membership_errc::invalid_ballot:
     return "InvalidBallot";
+  case membership_errc::quorum_at_risk:
+    return "QuorumAtRisk";
+  case membership_errc::promises_lost:
+    return "PromisesLost";
   }
   return "Unknown";
 }

@@ -28,6 +28,8 @@ enum class membership_errc : std::uint8_t {
   invalid_fault = 20,        ///< a ballot accuses a voter of votes that do not contradict each other
   not_approved = 21,         ///< a proposal lacks the approvals that the group demands
   invalid_ballot = 22,       ///< no correct voter casts such a ballot under the group's rule
+  quorum_at_risk = 23,       ///< too few voters would be reachable after the change
+  promises_lost = 24,        ///< this node has lost its data, and signs nothing more
 };
 
 std::string_view name(membership_errc code);

@@ -17,11 +17,16 @@ std::size_t count_of(const std::set<peer_id>& voters, const std::set<peer_id>& r
     std::ranges::count_if(voters, [&](const peer_id& one) { return reachable.contains(one); }));
 }
 
-bool enough(const std::set<peer_id>& voters, const std::set<peer_id>& reachable) {
-  return voters.empty() || brb::is_quorum(count_of(voters, reachable), voters.size());
+std::string shortage(const std::set<peer_id>& voters, const std::set<peer_id>& reachable) {
+  return fmt::format("of {} votes {} would be reachable and {} are needed, so the group could decide nothing",
+                     voters.size(), count_of(voters, reachable), brb::quorum(voters.size()));
 }
 
 } // namespace
+
+bool has_quorum(const std::set<peer_id>& voters, const std::set<peer_id>& reachable) {
+  return voters.empty() || brb::is_quorum(count_of(voters, reachable), voters.size());
+}
 
 std::optional<std::string> quorum_warning(const std::set<peer_id>& voters, const std::set<peer_id>& reachable,
                                           const peer_id& who, bool comes) {
@@ -30,10 +35,22 @@ std::optional<std::string> quorum_warning(const std::set<peer_id>& voters, const
     then.insert(who);
   else
     then.erase(who);
-  if (voters.empty() || !enough(voters, reachable) || enough(then, reachable))
+  if (voters.empty() || !has_quorum(voters, reachable) || has_quorum(then, reachable))
     return std::nullopt;
-  return fmt::format("of {} votes {} would be reachable and {} are needed, so the group could decide nothing",
-                     then.size(), count_of(then, reachable), brb::quorum(then.size()));
+  return shortage(then, reachable);
+}
+
+std::optional<std::string> vote_warning(const std::set<peer_id>& voters, const std::set<peer_id>& reachable,
+                                        const peer_id& who, bool comes) {
+  if (!comes && voters == std::set{who})
+    return "it is the last member, so the group would end, and nobody could join it again";
+  auto then = voters;
+  auto reached = reachable;
+  reached.insert(who); // A join fails anyway unless the newcomer consents.
+  const bool changes = comes ? then.insert(who).second : then.erase(who) > 0;
+  if (voters.empty() || !changes || has_quorum(then, reached))
+    return std::nullopt;
+  return shortage(then, reached);
 }
 
 std::optional<std::string> absence_line(const std::set<peer_id>& voters, const std::set<peer_id>& reachable) {
@@ -44,7 +61,7 @@ std::optional<std::string> absence_line(const std::set<peer_id>& voters, const s
   if (missing.empty())
     return std::nullopt;
   return fmt::format("{}: it needs {} of its {} members, and this node cannot reach {}",
-                     enough(voters, reachable) ? "the group can decide" : "not healthy: the group cannot decide",
+                     has_quorum(voters, reachable) ? "the group can decide" : "not healthy: the group cannot decide",
                      brb::quorum(voters.size()), voters.size(), fmt::join(missing, ", "));
 }
 

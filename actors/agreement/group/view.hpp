@@ -27,6 +27,8 @@ struct view {
   std::set<reconfig> prevoted = {};
   /// Those whose keys make the group id. After a `trust` or `untrust`, generation 0 may have other members.
   std::set<peer_id> founders = {};
+  bool has_lost_promises = false; ///< This node then signs nothing more (sync/last_slot.hpp).
+  std::set<peer_id> retired = {}; ///< the connected members that have said this of themselves
 
   /// The members of the current generation.
   const std::set<peer_id>& voters() const { return members.at(gen); }

@@ -79,6 +79,8 @@ std::optional<membership_errc> check_sponsor(const peer_id& self, const reconfig
                                              std::size_t members_max) {
   if (!change.who.ed25519_key())
     return membership_errc::not_an_actor;
+  if (now.has_lost_promises)
+    return membership_errc::promises_lost;
   if (now.voters().empty())
     return membership_errc::no_members;
   if (const auto wrong = check_change(change, now, members_max))

@@ -215,7 +215,7 @@ void voting::publish_votes() {
 // ---- our votes
 
 bool voting::may_vote() const {
-  return view_.is_member(self_) && !election_->faults().contains(self_);
+  return view_.is_member(self_) && !view_.has_lost_promises && !election_->faults().contains(self_);
 }
 
 signed_vote_ptr voting::vote_of(const peer_id& voter) const {

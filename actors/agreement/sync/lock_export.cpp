@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/agreement/sync/lock_export.hpp"
 
+#include "actors/agreement/sync/last_slot.hpp"
+
 namespace troupe::brb {
 
 void lock_export::on_query(const peer_id& from, const lock_query& what) {
-  if (!check_group(from, what.group))
+  if (!check_group(from, what.group) || view_.has_lost_promises)
     return;
   if (what.gen > view_.gen)
     return out_.push(behind{from});
@@ -25,13 +27,15 @@ void lock_export::on_progress(const peer_id& source) {
   const auto& known = memory_.sources[source];
   for (auto& [member, one] : asking->second) {
     // We cannot answer before we have the locks and deliveries of the members before us.
-    if (!one.waits_for || !imports_.knew_enough_before(source, *one.waits_for) ||
+    const bool asks_for_itself = member == source && one.waits_for == own_slots_query;
+    if (!one.waits_for ||
+        (asks_for_itself ? imports_.is_needed(source) : !imports_.knew_enough_before(source, *one.waits_for)) ||
         (known.imported && known.delivered() < known.imported->delivered))
       continue;
     const auto gen = *std::exchange(one.waits_for, std::nullopt);
     if (gen > known.answered)
       journal_.write(answered_promise{{*view_.group, source, gen}});
-    journal_.send_when_synced(member, std::make_shared<const lock_answer>(own_locks(source, gen)));
+    journal_.send_when_synced(member, std::make_shared<const lock_answer>(own_locks(source, asks_for_itself ? view_.gen : gen)));
   }
   std::erase_if(asking->second, [this](const auto& one) {
     return !view_.is_member(one.first) || (!one.second.waits_for && out_.now() >= one.second.next_query);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Tells our locks to members that import them (lock_import.hpp). The answer stays true, because we first
 // promise to lock no new slot of that source under an older generation. Pure; owned by the replica. See
-// docs/decisions/0012-import-of-locks.md.
+// docs/decisions/0012-import-of-locks.md. It also tells a member its own last slot (last_slot.hpp).
 #pragma once
 
 #include "actors/agreement/sync/lock_import.hpp"

@@ -34,6 +34,8 @@ public:
   generation last_change(const peer_id& source) const;
   /// Whether we were a member just before this generation, and knew all locks that we had to know then.
   bool knew_enough_before(const peer_id& source, generation gen) const;
+  /// The signatures that prove what an answer says.
+  quorum_checks checks_of(const lock_answer& what) const;
 
 private:
   struct question {
@@ -48,7 +50,6 @@ private:
   void update(const peer_id& source);
   void ask(const peer_id& source);
   void ask_again();
-  quorum_checks checks_of(const lock_answer& what) const;
   bool finish_if_complete(const peer_id& source);
 
   std::map<peer_id, question> open_; ///< by source; present and former members only

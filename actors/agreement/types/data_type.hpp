@@ -20,6 +20,7 @@ namespace troupe {
 struct command {
   std::string action;
   std::vector<std::string> arguments = {};
+  std::string id = {}; ///< If it is not empty, a repeat on the same node joins the first operation.
 };
 
 class data_type {

@@ -90,6 +90,7 @@ expected<void, explained> production_life::start(const store::opened_promises& p
   stored_state stored;
   stored.promises = promises;
   stored.records = options_.records;
+  stored.has_new_key = options_.first;
   stored.values = [of = options_.storage](const std::string& name) { return of->files(name); };
   auto all = troupe::services();
   adapt(all);

@@ -144,6 +144,36 @@ TEST_CASE_METHOD(group_of_four, "approvals: a list answers a request, but brings
   CHECK(size_after_a_while() == 4);
 }
 
+TEST_CASE_METHOD(group_of_four, "approvals: a list waits for a joiner that can vote, and for the new quorum",
+                 "[unit][membership]") {
+  cluster[0].driver().options.approved_in_advance = {{change_kind::join, actor_number(4)}};
+  REQUIRE(cluster[3].join(4).empty());
+  const bool lacks_trust = GENERATE(true, false);
+  if (lacks_trust)
+    cluster[4].untrust(1);
+  else
+    for (const std::size_t away : {1U, 2U})
+      cluster[0].disconnect(away);
+  CHECK(size_after_a_while() == 4);
+  CHECK(cluster[0].memory().own_approvals.empty());
+  cluster[4].trust(1);
+  cluster.restart(0);
+  CHECK(size_after_a_while() == 5);
+}
+
+TEST_CASE_METHOD(group_of_four, "approvals: a change that costs the quorum is refused",
+                 "[unit][membership]") {
+  cluster[0].disconnect(1);
+  CHECK(cluster[0].change_carefully(change_kind::leave, 2) == "QuorumAtRisk");
+  CHECK(cluster[0].change_carefully(change_kind::leave, 1).empty());
+  cluster[0].disconnect(2);
+  CHECK(cluster[0].change_carefully(change_kind::join, 4) == "QuorumAtRisk");
+  CHECK(cluster[0].change_carefully(change_kind::leave, 3) == "QuorumAtRisk");
+  agreement_cluster alone{1, 1, 1, type_with(true)};
+  CHECK(alone[0].change_carefully(change_kind::leave, 0) == "QuorumAtRisk");
+  CHECK(alone[0].members().size() == 1);
+}
+
 TEST_CASE_METHOD(group_of_four, "approvals: a proof of a fault needs no operator", "[unit][membership]") {
   const auto one = request_of(cluster[0].view(), 3, 1, 7);
   const auto other = request_of(cluster[0].view(), 3, 1, 8);
@@ -174,13 +204,10 @@ TEST_CASE_METHOD(group_of_four, "approvals: the lists of others are checked and 
   CHECK(refusals_of(open_approvals{group, {own}}) == reasons(membership_errc::overloaded));
 }
 
-TEST_CASE_METHOD(group_of_four, "approvals: the oldest of too many requests is dropped",
-                 "[unit][membership]") {
-  for (std::size_t joiner = 10; joiner <= 10 + approvals_max; ++joiner) {
-    refusals_of(
-      open_approvals{*cluster[0].view().group, {signed_by(3, {change_kind::join, actor_number(joiner)})}});
+TEST_CASE("approvals: the oldest of too many requests is dropped", "[unit][membership]") {
+  agreement_cluster cluster{11 + approvals_max, 4, 1, type_with(true)};
+  for (std::size_t joiner = 10; joiner < cluster.size(); ++joiner)
     REQUIRE(cluster[0].join(joiner).empty());
-  }
   CHECK(cluster[0].memory().own_approvals.size() == approvals_max);
   CHECK(cluster[0].memory().own_approvals.front().change.who == actor_number(11));
 }

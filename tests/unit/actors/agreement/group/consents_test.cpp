@@ -151,7 +151,7 @@ TEST_CASE("consent: at most 16 joiners are asked at once and 16 consents held", 
 }
 
 TEST_CASE("consent: at most 16 sponsors are answered at once", "[unit][membership]") {
-  machine_driver joiner{50, view_of(0)};
+  machine_driver joiner{50, view_of(3)};
   consents machine{joiner.shared()};
   for (std::size_t i = 0; i <= consents_max; ++i)
     machine.on_request(actor_number(i), {group, generation{1}, generation{2}});
