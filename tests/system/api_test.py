@@ -160,8 +160,8 @@ class Agreement(WithNodes):
         expect(status, 503)
         self.assertIn("may still happen", answer["error"])
         missing = next(each["actor"] for each in group["members"] if each["peer"] == second.id)
-        verdict = f"not healthy: the group cannot decide: it needs 2 of its 2 members, and this node cannot reach {missing}"
-        eventually(lambda: self.assertIn(verdict, first.ask("health")))
+        verdict = "not healthy: the group cannot decide: it needs 2 of its 2 members, and this node cannot reach "
+        eventually(lambda: self.assertIn(verdict + missing, first.ask("health")))
 
     def test_a_transfer_with_an_id_is_paid_once(self) -> None:
         def pay(amount: int, key: str = "invoice/17") -> int:
@@ -195,7 +195,8 @@ class Agreement(WithNodes):
         payer = self.node("payer", "--config", str(settings))
         payee = self.node("payee", "--config", str(group), "--peer", payer.address)
         eventually(lambda: expect(pay(10), 200))
-        expect((pay(1, "small-0"), pay(11), status("invoice%2F17"), status("other")), (200, 422, "delivered", "unknown"))
+        expect((pay(1, "small-0"), pay(11)), (200, 422))
+        expect((status("invoice%2F17"), status("other")), ("delivered", "unknown"))
         payer.ask(f"transfer {payee.id} 10 --id=invoice/17")
         expect(payer.ask("operation small-1", "balance me").split(), ["delivered", "85"])
 
