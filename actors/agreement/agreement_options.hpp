@@ -40,7 +40,7 @@ struct agreement_options {
   std::set<peer_id> founders = {}; ///< The node trusts exactly these, unless it has a group for good.
 
   bool may_have_signed = false; ///< The key is older than this start of the node.
-  /// Called when the log says that the node is a member, at most once by each replica. May be null.
+  /// A replica calls this function once, when the node's membership is on disk. May be null.
   std::function<void()> is_member = nullptr;
 
   duration keep_ids = std::chrono::hours{24}; ///< after the delivery of their operations

@@ -286,7 +286,7 @@ load_memory(const brb::agreement_options& options, const std::string& network, s
   return memory;
 }
 
-/// Keeps a node from signing again what its key has signed with other data.
+/// Sets up the checks for a node that has kept its key, but may have lost its data directory.
 expected<void, explained> guard_key(brb::agreement_options& options, const node_context& context,
                                     const stored_state& stored) {
   options.may_have_signed = !stored.has_new_key;

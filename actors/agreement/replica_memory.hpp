@@ -79,7 +79,7 @@ public:
   std::map<peer_id, equivocation> evidence; ///< by source
   std::map<peer_id, source_memory> sources;
   operation_ids ids;
-  bool has_last_slot_quorum = false; ///< of the current members (sync/last_slot.hpp)
+  bool has_last_slot_quorum = false; ///< A quorum has told this node its last slot (sync/last_slot.hpp).
   stable_checkpoint checkpoint;
   /// While this is set, the node does not know all of its promises, and makes no new ones about slots.
   std::optional<lost_checkpoint> lost;

@@ -69,7 +69,7 @@ struct stored_state {
   std::function<std::shared_ptr<store::storage>(const std::string& name)> values = nullptr;
   std::vector<std::string> remarks = {}; ///< log lines about damage that was found and repaired
   bool has_new_key = false;              ///< This start has made the node's key.
-  std::filesystem::path key_file = {};   ///< of the setting node.key; empty if the node has made its key
+  std::filesystem::path key_file = {};   ///< The file that node.key names; empty without that setting.
 };
 
 /// Gets the text to print, or an error line. Called once, from any thread.
@@ -98,7 +98,7 @@ struct console_command {
   std::function<void(const std::vector<std::string>& arguments,
                      std::function<void(std::optional<std::string>)>)>
     confirm = nullptr;
-  /// Runs in place of `run` when the user has repeated the command after that warning. May be null.
+  /// Replaces `run` when the user repeats the command after a warning from `confirm`. May be null.
   decltype(run) run_confirmed = nullptr;
   /// The command may end with a word such as `--id=invoice-17`, which `run` gets after the arguments.
   bool takes_id = false;

@@ -75,7 +75,7 @@ struct named_promise {
   std::vector<named_operation> all = {};
 };
 
-/// The group knows a promise of this node that its log lacks. So the node signs nothing more.
+/// This node has lost a promise that other members know. From this record on, the node signs nothing.
 struct retired_promise {};
 
 using promise = std::variant<forced_promise, own_vote_promise, decided_promise, lock_promise, delivered_promise,

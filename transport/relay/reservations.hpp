@@ -37,8 +37,8 @@ private:
     link::pin pin = nullptr;
     time_point due = {}; ///< the time limit of the request, or else the time for the next one
     duration retry_after = retry_min;
-    time_point ends = {};    ///< of the place
-    bool is_lapsing = false; ///< The place is surplus, or the relay has refused to renew it.
+    time_point ends = {};    ///< The reservation is valid until this time.
+    bool is_lapsing = false; ///< The reservation is surplus, or the relay does not renew it.
 
     bool is_used() const { return asking || !addresses.empty(); }
   };

@@ -59,7 +59,7 @@ std::optional<membership_errc> approvals::check_request(const reconfig& change) 
 void approvals::approve(const reconfig& change, const completion& done) {
   if (const auto wrong = check_request(change))
     return done(wrong);
-  // Each sponsor asks the joiner, as an approval of a node that cannot vote could not be taken back.
+  // An approval cannot be taken back. So each member first checks that the joiner is there, and can vote.
   if (change.kind == change_kind::join && !consents_.held(change.who))
     return consents_.ask(change.who, [=, this](auto wrong) { wrong ? done(wrong) : approve(change, done); });
   const auto own = own_open();

@@ -51,7 +51,7 @@ TEST_CASE_METHOD(group_of_four, "last slot: a restored member signs nothing more
     cluster.lose = all_of_kind<echo_message>;
   node.execute("add", 1);
   settle();
-  // A delivered slot may also come by anti-entropy, before any answer.
+  // Without answers, the node learns of its lost slot through anti-entropy.
   cluster.lose = nullptr;
   if (is_delivered && GENERATE(true, false))
     cluster.lose = all_of_kind<lock_answer_ptr>;
