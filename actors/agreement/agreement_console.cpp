@@ -4,6 +4,7 @@
 #include "actors/agreement/group/approval_rules.hpp"
 #include "actors/agreement/group/quorum_warning.hpp"
 #include "messages/codec/peer_id_text.hpp"
+#include "messages/codec/typed_text.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -147,7 +148,8 @@ void with_reachable(const service_links& links, const std::string& lane,
 }
 
 std::set<peer_id> signing(std::set<peer_id> reachable, const membership::view& now) {
-  std::erase_if(reachable, [&](const peer_id& one) { return now.retired.contains(one); });
+  std::erase_if(reachable,
+                [&](const peer_id& one) { return now.retired.contains(one) || now.silent.contains(one); });
   return reachable;
 }
 
@@ -176,8 +178,8 @@ std::string request_line(const membership::reconfig& asked, const membership::vi
                      : joins
                        ? "it happens as soon as a quorum and the joiner are connected, and the group has room"
                        : "it happens as soon as a quorum is connected";
-  return fmt::format("{} {} ({}): approved by {}; {}", joins ? "join" : "leave", to_base58(asked.who),
-                     short_name(asked.who), fmt::join(members, ", "), state);
+  return fmt::format("{} ({}): approved by {}; {}", membership::command_for(asked), short_name(asked.who),
+                     fmt::join(members, ", "), state);
 }
 
 console_command requests_command(const group& of) {
@@ -200,12 +202,18 @@ console_command requests_command(const group& of) {
 }
 
 console_command group_command(const group& of) {
-  console_command made{"group", "help: group expects no arguments",
-                       "print the file with which a new node starts for this group"};
-  made.run = [of](const words&, const console_answer& done) {
-    of.file([done](const expected<std::string, explained>& text) {
+  console_command made{"group",
+                       "help: group | group next",
+                       "print the file of this group; next: of a new one that begins with today's value",
+                       {argument::text}};
+  made.run = [of, usage = made.usage](const words& given, const console_answer& done) {
+    const auto print = [done](const expected<std::string, explained>& text) {
       text ? done(text->substr(0, text->size() - 1)) : done(unexpected(explained{"group: " + text.error().text}));
-    });
+    };
+    if (given.empty())
+      return of.file(print);
+    typed::lower_case(given.front()) == "next" ? of.next_file(print)
+                                               : done(unexpected(explained{std::string{usage}}));
   };
   return made;
 }
@@ -236,6 +244,9 @@ console_command health_command(const service_links& links, const group& of, cons
         else if (const auto line = absence_line(now->voters(), signing(reachable, *now));
                  line && now->is_member(links.self))
           lines.insert(lines.begin(), *line);
+        else if (now->group && !now->is_member(links.self) && now->heard.empty())
+          lines.insert(lines.begin(), "this node is no member, and its value may be old: no connected node "
+                                      "lists it in agreement.readers");
         done(fmt::format("{}", fmt::join(lines, "\n")));
       });
     });
@@ -253,6 +264,20 @@ console_answer with_missing_approvals(const group& of, const membership::reconfi
       done(now && membership::approvals_missing(asked, *now) > 0 ? request_line(asked, *now) : "");
     });
   };
+}
+
+void warn_of(const membership::reconfig& what, bool is_forced, const service_links& links, const group& of,
+             const std::string& lane, const group::answer<std::optional<std::string>>& answer) {
+  with_reachable(links, lane, [=](const std::set<peer_id>& connected) {
+    of.view([=](const membership::view_ptr& now) {
+      if (!now)
+        return answer(std::nullopt);
+      const auto reachable = signing(connected, *now);
+      answer(is_forced ? quorum_warning(now->voters(), reachable, what.who,
+                                        what.kind == membership::change_kind::join)
+                       : vote_warning(now->voters(), reachable, what));
+    });
+  });
 }
 
 using change = void (group::*)(const peer_id&, group::answer<outcome>) const;
@@ -275,23 +300,40 @@ console_command of_members(const member_command& known, const service_links& lin
   made.help = std::string{known.meaning};
   made.arguments = {argument::peer};
   made.arguments_min = 1;
+  const auto kind = known.comes ? membership::change_kind::join : membership::change_kind::leave;
   const auto run = [=](const group& asked, const words& given, const console_answer& done) {
     const auto who = peer_of(given.front());
     links.context.line(log_level::trace,
                        fmt::format("[P2P] router cmd {}(\"{}\")", known.router, short_name(who)));
-    const auto kind = known.comes ? membership::change_kind::join : membership::change_kind::leave;
     (asked.*known.what)(who, told(with_missing_approvals(of, {kind, who}, done), known.doing(who)));
   };
   made.run = std::bind_front(run, of);
   made.run_confirmed = std::bind_front(run, of.confirmed());
-  made.confirm = [=, comes = known.comes,
-                  warning = known.name.ends_with("trust") ? quorum_warning : vote_warning](
-                   const words& given, const auto& answer) {
-    with_reachable(links, lane, [=, who = peer_of(given.front())](const std::set<peer_id>& reachable) {
-      of.view([=](const membership::view_ptr& now) {
-        answer(now ? warning(now->voters(), signing(reachable, *now), who, comes) : std::nullopt);
-      });
-    });
+  made.confirm = [=](const words& given, const auto& answer) {
+    warn_of({kind, peer_of(given.front())}, known.name.ends_with("trust"), links, of, lane, answer);
+  };
+  return made;
+}
+
+console_command replace_command(const service_links& links, const group& of, const std::string& lane) {
+  console_command made{"replace",
+                       "help: replace <old id> <new id> | replace me <new id>",
+                       "approve that the second <id> takes the place and the account of the first",
+                       {argument::peer, argument::peer},
+                       2};
+  const auto change_in = [](const words& given) {
+    return membership::reconfig{membership::change_kind::join, peer_of(given[1]), peer_of(given[0])};
+  };
+  const auto run = [=](const group& asked, const words& given, const console_answer& done) {
+    const auto what = change_in(given);
+    asked.replace(
+      what.replaces, what.who,
+      told(with_missing_approvals(of, what, done), "[CLI] Failed to replace " + short_name(what.replaces)));
+  };
+  made.run = std::bind_front(run, of);
+  made.run_confirmed = std::bind_front(run, of.confirmed());
+  made.confirm = [=](const words& given, const auto& answer) {
+    warn_of(change_in(given), false, links, of, lane, answer);
   };
   return made;
 }
@@ -343,6 +385,7 @@ std::vector<console_command> console_commands(const service_links& links, const 
     all.push_back(of_type(known, of));
   for (const auto& known : member_commands())
     all.push_back(of_members(known, links, of, lane));
+  all.push_back(replace_command(links, of, lane));
   all.push_back(requests_command(of));
   all.push_back(group_command(of));
   all.push_back(operation_command(of));

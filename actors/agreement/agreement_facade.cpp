@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/agreement/agreement_interface.hpp"
-#include "messages/codec/peer_id_text.hpp"
+
+#include <fmt/format.h>
 
 namespace troupe::agreement {
 namespace {
 
 constexpr const char* is_off = "this node runs without agreement: start it with another --type than none";
+constexpr std::chrono::milliseconds follow_again_after{250};
 
 group::outcome outcome_of(const std::string& error) {
   return error.empty() ? group::outcome{} : unexpected(explained{error});
@@ -37,25 +39,30 @@ group::group(const service_host& on) : caller_(on.links().caller) {
     *this = group{on.links(), std::any_cast<const running&>(*handles)};
 }
 
-void group::change(const peer_id& who, membership::change_kind kind, bool forced,
-                   answer<outcome> done) const {
-  request_outcome(caller_, replica_, brb::change_members{{kind, who}, forced, keeps_quorum_}, std::move(done));
+void group::change(const membership::reconfig& what, bool forced, answer<outcome> done) const {
+  request_outcome(caller_, replica_, brb::change_members{what, forced, keeps_quorum_}, std::move(done));
 }
 
 void group::trust(const peer_id& actor, answer<outcome> done) const {
-  change(actor, membership::change_kind::join, true, std::move(done));
+  change({membership::change_kind::join, actor}, true, std::move(done));
 }
 
 void group::untrust(const peer_id& actor, answer<outcome> done) const {
-  change(actor, membership::change_kind::leave, true, std::move(done));
+  change({membership::change_kind::leave, actor}, true, std::move(done));
 }
 
 void group::join(const peer_id& actor, answer<outcome> done) const {
-  change(actor, membership::change_kind::join, false, std::move(done));
+  change({membership::change_kind::join, actor}, false, std::move(done));
 }
 
 void group::leave(const peer_id& actor, answer<outcome> done) const {
-  change(actor, membership::change_kind::leave, false, std::move(done));
+  change({membership::change_kind::leave, actor}, false, std::move(done));
+}
+
+void group::replace(const peer_id& old_key, const peer_id& new_key, answer<outcome> done) const {
+  if (old_key.empty())
+    return done(outcome_of(std::string{name(membership::membership_errc::not_an_actor)}));
+  change({membership::change_kind::join, new_key, old_key}, false, std::move(done));
 }
 
 void group::view(answer<membership::view_ptr> done) const {
@@ -77,12 +84,66 @@ void group::file(answer<expected<std::string, explained>> done) const {
     [done, failed, rules = rules_](const brb::view_message& told) {
       if (told.now->founders.empty())
         return failed(std::string{brb::name(brb::brb_errc::no_group)});
-      auto text = rules + "founders = [\n";
-      for (const auto& founder : told.now->founders)
-        text += "  \"" + to_base58(founder) + "\",\n";
-      done(text + "]\n");
+      done(group_file(rules, told.now->founders));
     },
     failed);
+}
+
+void group::next_file(answer<expected<std::string, explained>> done) const {
+  const auto failed = [done](const std::string& why) { done(unexpected(explained{why})); };
+  ask_replica<brb::value_saved>(
+    caller_, replica_, brb::save_value{},
+    [done, failed, now = rules_](const brb::value_saved& told) {
+      if (!told.state || told.now->voters().empty())
+        return failed(
+          std::string{name(told.state ? brb::brb_errc::no_group : brb::brb_errc::checkpoint_damaged)});
+      if (told.state->size() > first_value_max)
+        return failed(fmt::format("the value has {} bytes, and a file has room for {}", told.state->size(),
+                                  first_value_max));
+      auto next = now;
+      next.type.needs_approval = true;
+      next.type.begins_with = std::make_shared<const first_state>(*told.state);
+      done(group_file(next, told.now->voters()));
+    },
+    failed);
+}
+
+void group::operations_after(std::string position, answer<page> done, bool waits) const {
+  ask_replica<brb::operations_told>(
+    caller_, replica_, brb::get_operations{std::move(position), waits},
+    [done](const brb::operations_told& told) {
+      done(told.page.map_error([](brb::brb_errc why) { return explained{std::string{brb::name(why)}}; }));
+    },
+    [done](const std::string& why) { done(unexpected(explained{why})); });
+}
+
+subscription group::follow(std::string position, answer<page> on_page) const {
+  auto handler = std::make_shared<answer<page>>(std::move(on_page));
+  follow_from(std::move(position), handler);
+  return subscription{[handler = std::move(handler)] {}};
+}
+
+void group::follow_from(std::string position, const std::weak_ptr<answer<page>>& on_page) const {
+  operations_after(position, [*this, position, on_page](const page& told) {
+    const auto handler = on_page.lock();
+    if (!handler)
+      return;
+    if (told) {
+      // The caller actor runs this function, so the next page cannot overtake this one. The request comes
+      // first, as an exception of the handler would otherwise end the subscription.
+      follow_from(told->position, on_page);
+      if (!told->is_empty())
+        (*handler)(told);
+    } else if (!replica_ || why_given_up(replica_) ||
+               told.error().text == name(brb::brb_errc::bad_position)) {
+      (*handler)(told);
+    } else {
+      post(caller_, call{[*this, position, on_page](caller_handle::pointer self) {
+             send_after(self, caller_, follow_again_after,
+                        call{[*this, position, on_page](auto*) { follow_from(position, on_page); }});
+           }});
+    }
+  });
 }
 
 void group::status_of(std::string id, answer<expected<brb::operation_status, explained>> done) const {

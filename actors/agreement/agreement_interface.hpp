@@ -4,8 +4,10 @@
 // through `agreement::group`.
 #pragma once
 
+#include "actors/agreement/group_file.hpp"
 #include "actors/agreement/replica_interface.hpp"
 #include "actors/runtime/service_interface.hpp"
+#include "actors/runtime/subscription.hpp"
 
 #include <set>
 
@@ -22,7 +24,7 @@ struct running {
   brb::replica_handle replica;
   std::string type;                                  ///< name of the data type
   std::shared_ptr<const brb::replica_memory> memory; ///< other threads may only read its counters
-  std::string rules = {};                            ///< the group's file, apart from the founders
+  group_rules rules = {};
 };
 
 /// Finds agreement among the running services. Null if it does not run.
@@ -51,11 +53,16 @@ public:
   /// is stored; the vote follows. The error QuorumAtRisk means that the group could then decide nothing.
   void join(const peer_id& actor, answer<outcome> done) const;
   void leave(const peer_id& actor, answer<outcome> done) const;
-  /// The same group, whose join() and leave() do not refuse for QuorumAtRisk.
+  /// Approves that `new_key` takes the place and the account of `old_key`, which need not be a member any
+  /// more.
+  void replace(const peer_id& old_key, const peer_id& new_key, answer<outcome> done) const;
+  /// The same group, whose join(), leave() and replace() do not refuse for QuorumAtRisk.
   group confirmed() const;
   void view(answer<membership::view_ptr> done) const; ///< null if the node does not answer
   /// The settings with which a new node starts as a part of this group, as TOML.
   void file(answer<expected<std::string, explained>> done) const;
+  /// The file of a new group that begins with today's members and value, and whose changes need approval.
+  void next_file(answer<expected<std::string, explained>> done) const;
 
   // ---- data
 
@@ -89,6 +96,17 @@ public:
   /// Asks the data type, for example {"balance", {peer id}}. The error is a name.
   void ask(command question, answer<expected<std::string, explained>> done) const;
 
+  // ---- delivered operations
+  using page = expected<brb::operation_page, explained>;
+  /// The operations after a position, which is brb::from_start, brb::from_now, or one that a page has named.
+  /// If there are none yet and `waits` is set, it waits up to three seconds for the first, and then gives an
+  /// empty page.
+  void operations_after(std::string position, answer<page> done, bool waits = true) const;
+  /// Calls `on_page` with all operations after the position, one page after the other, until the result is
+  /// destroyed. It waits while the node has no group or restarts. An error, such as BadPosition, is the last
+  /// call.
+  [[nodiscard]] subscription follow(std::string position, answer<page> on_page) const;
+
   // ---- repair
 
   /// Fetches the votes and operations that the peer has and this node lacks.
@@ -110,6 +128,14 @@ public:
   }
   auto leave(const peer_id& actor, completion_token auto token) const {
     return with_token<answer<outcome>>(std::move(token), [=, *this](auto done) { this->leave(actor, done); });
+  }
+  auto replace(const peer_id& old_key, const peer_id& new_key, completion_token auto token) const {
+    return with_token<answer<outcome>>(std::move(token),
+                                       [=, *this](auto done) { this->replace(old_key, new_key, done); });
+  }
+  auto operations_after(std::string position, completion_token auto token) const {
+    return with_token<answer<page>>(std::move(token),
+                                    [=, *this](auto done) { this->operations_after(position, done); });
   }
   auto view(completion_token auto token) const {
     return with_token<answer<membership::view_ptr>>(std::move(token),
@@ -165,12 +191,13 @@ public:
   }
 
 private:
-  void change(const peer_id& who, membership::change_kind kind, bool forced, answer<outcome> done) const;
+  void change(const membership::reconfig& what, bool forced, answer<outcome> done) const;
+  void follow_from(std::string position, const std::weak_ptr<answer<page>>& on_page) const;
 
   caller_handle caller_;
   brb::replica_handle replica_; ///< null without agreement
   std::string type_ = "none";
-  std::string rules_;
+  group_rules rules_;
   bool keeps_quorum_ = true;
 };
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/agreement/broadcast/coded_payload.hpp"
+#include "actors/agreement/checkpoint/operation_history.hpp"
 #include "actors/agreement/types/data_types.hpp"
 #include "messages/types/time.hpp"
 
@@ -38,6 +39,8 @@ struct agreement_options {
   /// Changes that this node approves without a command, as soon as another member asks for them.
   std::set<membership::reconfig> approved_in_advance = {};
   std::set<peer_id> founders = {}; ///< The node trusts exactly these, unless it has a group for good.
+  std::set<peer_id> readers = {};  ///< They may follow the group through this node.
+  history_limits history = {};
 
   bool may_have_signed = false; ///< The key is older than this start of the node.
   /// A replica calls this function once, when the node's membership is on disk. May be null.

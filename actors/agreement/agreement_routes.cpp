@@ -3,6 +3,7 @@
 
 #include "actors/agreement/broadcast/brb_errc.hpp"
 #include "actors/agreement/group/approval_rules.hpp"
+#include "actors/agreement/operation_events_interface.hpp"
 #include "actors/agreement/types/data_types.hpp"
 #include "actors/durable/http/call_headers.hpp"
 #include "actors/runtime/message_feed.hpp"
@@ -104,10 +105,32 @@ void serve_operation(const group& of, const http_request& request, const http_re
                });
 }
 
-void serve_file(const group& of, const http_reply& reply) {
-  of.file([reply](const expected<std::string, explained>& text) {
+/// Nothing if its value is neither true nor false.
+std::optional<bool> switch_in(const http_request& request, std::string_view parameter) {
+  return request.has_parameter(parameter) ? typed::parse_switch(request.parameter(parameter)) : false;
+}
+
+void serve_file(const group& of, const http_request& request, const http_reply& reply) {
+  const auto is_next = switch_in(request, "next");
+  if (!is_next)
+    return reply(http_error(400, "next is true or false"));
+  const auto answer = [reply](const expected<std::string, explained>& text) {
     reply(text ? http_response{200, "application/toml", *text} : failed_question_response(text.error()));
-  });
+  };
+  *is_next ? of.next_file(answer) : of.file(answer);
+}
+
+void serve_operations(const group& of, const http_request& request, const http_reply& reply) {
+  // A browser that connects again repeats the URL, and names its position in this header.
+  auto position = request.header("last-event-id");
+  if (position.empty())
+    position = request.has_parameter("after") ? request.parameter("after") : brb::from_now;
+  of.operations_after(
+    std::string{position},
+    [of, reply](const group::page& first) {
+      reply(first ? operation_events(of, *first) : failed_question_response(first.error()));
+    },
+    false);
 }
 
 void serve_value(const group& of, const http_reply& reply) {
@@ -134,6 +157,10 @@ json::array requests_json(const membership::view& now) {
       members.push_back(member_json(one.member));
     auto request = member_json(change.who);
     request["change"] = change.kind == membership::change_kind::join ? "join" : "leave";
+    if (!change.replaces.empty()) {
+      request["change"] = "replace";
+      request["replaces"] = member_json(change.replaces);
+    }
     request["approved_by"] = std::move(members);
     request["missing"] = membership::approvals_missing(change, now);
     all.push_back(std::move(request));
@@ -161,17 +188,22 @@ void serve_members(const group& of, const http_reply& reply) {
   });
 }
 
+/// Calls `change` with the group and the function for its answer.
+void serve_change(const group& of, const http_request& asked, const http_reply& reply, const auto& change) {
+  const auto is_forced = switch_in(asked, "force");
+  if (!is_forced)
+    return reply(http_error(400, "force is true or false"));
+  change(*is_forced ? of.confirmed() : of, [of, reply](const group::outcome& how) {
+    how ? serve_members(of, reply) : reply(failed_command_response(how.error().text));
+  });
+}
+
 api_route member_route(const group& of, const std::string& name,
                        void (group::*change)(const peer_id&, group::answer<group::outcome>) const,
                        std::vector<std::string> parameters = {}) {
   const auto serve = [of, change](const http_request& asked, const http_reply& reply) {
-    const auto is_forced =
-      asked.has_parameter("force") ? typed::parse_switch(asked.parameter("force")) : std::optional{false};
-    if (!is_forced)
-      return reply(http_error(400, "force is true or false"));
-    ((*is_forced ? of.confirmed() : of).*
-     change)(*parse_peer_id(asked.last_segment()), [of, reply](const group::outcome& how) {
-      how ? serve_members(of, reply) : reply(failed_command_response(how.error().text));
+    serve_change(of, asked, reply, [&](const group& in, const auto& done) {
+      (in.*change)(*parse_peer_id(asked.last_segment()), done);
     });
   };
   return {.path = "/" + name + "/*",
@@ -181,12 +213,22 @@ api_route member_route(const group& of, const std::string& name,
           .parameters = std::move(parameters)};
 }
 
+void serve_replacement(const group& of, const http_request& asked, const http_reply& reply) {
+  const auto new_key = parse_peer_id(asked.parameter("with"));
+  if (!new_key)
+    return reply(http_error(400, "name the whole id of the new key, as in ?with=12D3KooW.."));
+  serve_change(of, asked, reply, [&](const group& in, const auto& done) {
+    in.replace(*parse_peer_id(asked.last_segment()), *new_key, done);
+  });
+}
+
 } // namespace
 
 http_response failed_command_response(const std::string& error, bool has_id) {
   const auto is = [&](auto... names) { return (... || (error == names)); };
   using brb::brb_errc;
-  if (is("UnknownAction", "BadArgument", "CommandTooLong", "OperationTooLarge"))
+  if (is("UnknownAction", "BadArgument", "CommandTooLong", "OperationTooLarge",
+         brb::name(brb_errc::bad_position)))
     return http_error(400, error);
   if (is(brb::name(brb_errc::overloaded), brb::name(brb_errc::source_already_has_pending_msg),
          brb::name(brb_errc::checkpoint_damaged), brb::name(brb_errc::too_many_ids)))
@@ -206,7 +248,16 @@ http_response failed_command_response(const std::string& error, bool has_id) {
 std::vector<api_route> group_routes(const group& of) {
   return {{"", [of](const http_request&, const http_reply& reply) { serve_members(of, reply); }},
           {"/value", [of](const http_request&, const http_reply& reply) { serve_value(of, reply); }},
-          {"/file", [of](const http_request&, const http_reply& reply) { serve_file(of, reply); }},
+          {.path = "/file", .serve = std::bind_front(serve_file, of), .parameters = {"next"}},
+          {.path = "/operations",
+           .serve = std::bind_front(serve_operations, of),
+           .parameters = {"after"},
+           .refuses_other_parameters = true},
+          {.path = "/replace/*",
+           .serve = std::bind_front(serve_replacement, of),
+           .method = "POST",
+           .names_peer = true,
+           .parameters = {"with", "force"}},
           {.path = "/execute",
            .serve = with_command(of, serve_command),
            .method = "POST",

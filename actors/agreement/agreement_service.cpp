@@ -8,8 +8,8 @@
 #include "messages/codec/peer_id_text.hpp"
 #include "messages/codec/promise_codec.hpp"
 #include "messages/codec/typed_text.hpp"
+#include "messages/crypto/base64.hpp"
 
-#include <boost/json/serialize.hpp>
 #include <fmt/ranges.h>
 
 #include <algorithm>
@@ -34,8 +34,9 @@ std::vector<std::string_view> type_names(const own_type& own) {
   return names;
 }
 
-std::vector<setting> table(const own_type& own) {
-  using number = std::uint64_t;
+using number = std::uint64_t;
+
+std::vector<setting> group_settings(const own_type& own) {
   return {
     setting{"type", "data type of the group, the same on all members; none: no agreement",
             std::string{own ? own->name : default_data_type}}
@@ -61,6 +62,10 @@ std::vector<setting> table(const own_type& own) {
       .with_flag("RULE"),
     setting{"founders", "peer ids of the members that the group began with; the command group prints them",
             std::vector<std::string>{}},
+    setting{"first_value", "the value that the group began with; the command group next prints it",
+            std::string{}},
+    setting{"readers", "peer ids of nodes without a vote that may follow the group through this node",
+            std::vector<std::string>{}},
     setting{"approve_joins", "peer ids whose join this node approves as soon as another member asks for it",
             std::vector<std::string>{}},
     setting{"approve_leaves", "peer ids whose leave this node approves as soon as another member asks for it",
@@ -71,13 +76,25 @@ std::vector<setting> table(const own_type& own) {
       .with_flag("MODE"),
     setting{"members_max", "vote for a join only up to this many members; the same on all members", number{7}}
       .range(1, 32),
-    setting{"join_consent",
-            "agree to join the group whose founders this node trusts, when a member asks", true},
+    setting{"join_consent", "agree to join the group whose founders this node trusts, when a member asks",
+            true},
+  };
+}
+
+std::vector<setting> operation_settings() {
+  return {
     setting{"keep_ids_s", "seconds after its delivery for which a repeat of an operation's id is recognised",
             number{86'400}}
       .range(1, 315'360'000),
-    setting{"ids_max", "limit of the ids that are kept; each takes up to 250 bytes of memory", number{1'000'000}}
+    setting{"ids_max", "limit of the ids that are kept; each takes up to 250 bytes of memory",
+            number{1'000'000}}
       .range(1, 1'000'000'000),
+    setting{"keep_operations_s", "seconds for which a program can still read a delivered operation",
+            number{86'400}}
+      .range(0, 315'360'000),
+    setting{"keep_operations_bytes", "limit of those operations, in memory and on the disk",
+            number{32U << 20U}}
+      .range(0, number{1} << 40U),
     setting{"batch_operations", "limit of operations in one broadcast; 1: no batches", number{256}}.range(
       1, 1'024),
     setting{"coded_send_min",
@@ -112,6 +129,7 @@ std::string recorded_type(const store::data_directory& data) {
 /// Takes a name_with_rules() apart. The result refers to that text, and can make no value.
 known_data_type split_rules(std::string_view name) {
   constexpr std::string_view with_balance = "at2-";
+  name = name.substr(0, name.find(first_value_infix));
   known_data_type parts{name, nullptr, nullptr};
   parts.needs_approval = name.ends_with(approval_suffix);
   parts.name.remove_suffix(parts.needs_approval ? approval_suffix.size() : 0);
@@ -132,7 +150,18 @@ known_data_type type_of(const section_values& with, const own_type& own, std::st
   type.opening_balance = with.number("opening_balance");
   if (type.opening_balance == 0 && !with.flag("any_opening_balance") && before.name == name)
     type.opening_balance = before.opening_balance;
+  if (const auto saved = base64_decoded(with.text("first_value")); saved && !saved->empty())
+    type.begins_with = std::make_shared<const first_state>(to_bytes(as_bytes(*saved)));
   return type;
+}
+
+expected<void, explained> check_first_value(known_data_type type) {
+  const auto first = std::exchange(type.begins_with, nullptr);
+  if (first && !type.first_value()->load(first->saved))
+    return unexpected(explained{fmt::format("agreement.first_value is no value of the type {} with these "
+                                            "rules (use the file as the command group prints it)",
+                                            type.name)});
+  return {};
 }
 
 expected<std::set<peer_id>, explained> nodes_in(const section_values& with, std::string_view key) {
@@ -166,7 +195,10 @@ expected<void, explained> check_rules(const section_values& with) {
       "agreement.{}opening_balance is only for accounts (add --type at2)", has_balance ? "" : "any_")});
   if (const auto fits = check_lists(with, with.text("group_changes") != "open"); !fits)
     return fits;
-  for (const auto* key : {"founders", "approve_joins", "approve_leaves"})
+  if (!base64_decoded(with.text("first_value")))
+    return unexpected(
+      explained{"agreement.first_value is no base64 (use the file as the command group prints it)"});
+  for (const auto* key : {"founders", "readers", "approve_joins", "approve_leaves"})
     if (const auto nodes = nodes_in(with, key); !nodes)
       return unexpected(nodes.error());
   if (with.list("founders").size() > brb::signers_max)
@@ -184,7 +216,7 @@ expected<void, explained> check_new_group(const section_values& with, const know
       lane.size() > lane_name_max)
     return unexpected(explained{fmt::format("the name of the data type {} must be {} bytes shorter",
                                             type.name, lane.size() - lane_name_max)});
-  return {};
+  return check_first_value(type);
 }
 
 expected<void, explained> check_recorded_type(const store::data_directory& data,
@@ -205,6 +237,8 @@ expected<void, explained> check_recorded_type(const store::data_directory& data,
   if (kept.needs_approval != type.needs_approval)
     return refused(other_rules,
                    kept.needs_approval ? "with --group-changes approved" : "with --group-changes open");
+  if (kept.opening_balance == type.opening_balance)
+    return refused("its group began with another agreement.first_value", "with the file of that group");
   return refused(other_rules, kept.opening_balance == 0
                                 ? "without --opening-balance"
                                 : fmt::format("with --opening-balance {}", kept.opening_balance));
@@ -228,6 +262,9 @@ brb::agreement_options options_of(const service_links& links, const section_valu
     for (const auto& who : nodes_in(with, key).value_or(std::set<peer_id>{}))
       options.approved_in_advance.insert({kind, who});
   options.founders = nodes_in(with, "founders").value_or(std::set<peer_id>{});
+  options.readers = nodes_in(with, "readers").value_or(std::set<peer_id>{});
+  options.history = {with.number("keep_operations_bytes"),
+                     std::chrono::seconds{with.number("keep_operations_s")}};
   options.keep_ids = std::chrono::seconds{with.number("keep_ids_s")};
   options.ids_max = with.number("ids_max");
   options.wall_ms = [clock = links.context.clock] { return clock->wall_ms(); };
@@ -300,17 +337,6 @@ expected<void, explained> guard_key(brb::agreement_options& options, const node_
   return stored.promises.records.empty() ? check_member_mark(stored.key_file) : expected<void, explained>{};
 }
 
-/// The settings that all members need, as the start of the group's file.
-std::string rules_of(const brb::agreement_options& options, const std::string& network) {
-  const auto& type = options.type;
-  auto text = fmt::format("[node]\nnetwork = {}\n\n[agreement]\ntype = \"{}\"\n", boost::json::serialize(boost::json::value(network)), type.name);
-  if (type.name == "at2")
-    text += type.opening_balance == 0 ? "any_opening_balance = true\n"
-                                      : fmt::format("opening_balance = {}\n", type.opening_balance);
-  return text + fmt::format("group_changes = \"{}\"\nmembers_max = {}\n",
-                            type.needs_approval ? "approved" : "open", options.members_soft_max);
-}
-
 /// What a single dishonest member can do under the rules of this group.
 std::vector<std::string> risks_of(const known_data_type& type) {
   std::vector<std::string> all;
@@ -352,7 +378,9 @@ save_function save_with(const group& of, std::shared_ptr<const brb::replica_memo
 
 service_parts parts_of(const service_links& links, const brb::options_ptr& options) {
   const running made{spawn_proxy<brb::replica_handle>(*links.system, links.context.named("replica-address")),
-                     std::string{options->type.name}, options->memory, rules_of(*options, links.network)};
+                     std::string{options->type.name},
+                     options->memory,
+                     {links.network, options->type, options->members_soft_max}};
   const group of{links, made};
   const brb::replica_links with{links.peers, links.desk.crypto, links.store, made.replica, links.observers};
   service_parts parts;
@@ -385,7 +413,8 @@ const running* running_in(const std::vector<running_service>& all) {
 service agreement_service(std::function<void(brb::agreement_options&)> adjust, const own_type& own) {
   service made;
   made.name = "agreement";
-  made.settings = table(own);
+  made.settings = group_settings(own);
+  made.settings.append_range(operation_settings());
   made.check = check_rules;
   made.check_first_start = [own](const section_values& with) {
     return with.text("type") == none ? expected<void, explained>{}
@@ -411,6 +440,8 @@ service agreement_service(std::function<void(brb::agreement_options&)> adjust, c
     const auto type = type_of(with, own, kept);
     if (const auto complete = check_new_group(with, type); kept.empty() && !complete)
       return unexpected(complete.error());
+    if (const auto fits = check_first_value(type); !fits)
+      return unexpected(fits.error());
     if (type.name == "at2" && stored.directory == nullptr && !links.may_forget)
       return unexpected(
         explained{"this node has no data directory, so it would lose its key and its account when it ends "

@@ -40,6 +40,11 @@ struct save_checkpoint {
   stable_checkpoint what;
   operation_ids::saving ids = {};
 };
+/// Change records that may be lost. The next checkpoint syncs them.
+struct change_records {
+  std::vector<store::record_change> all;
+};
+
 /// Broadcast one of our own slots, whose lock is synced.
 struct start_instance {
   send_ptr request;
@@ -99,8 +104,9 @@ struct log_failed {};
 /// A slot of ours was delivered that our log does not have.
 struct promise_lost {};
 
-using effect = std::variant<send_packet, refusal, note, crypto_job, persist, save_checkpoint, answer,
-                            start_instance, tell_instance, stop_instance, members_changed, certified,
-                            delivered, checkpointed, locks_imported, behind, suspected, expel, log_failed, promise_lost>;
+using effect =
+  std::variant<send_packet, refusal, note, crypto_job, persist, save_checkpoint, change_records, answer,
+               start_instance, tell_instance, stop_instance, members_changed, certified, delivered,
+               checkpointed, locks_imported, behind, suspected, expel, log_failed, promise_lost>;
 
 } // namespace troupe::brb

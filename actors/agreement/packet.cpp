@@ -48,6 +48,8 @@ bool is_voting(const packet& what) {
 
 std::string lane_name(std::string_view protocol, std::string_view data_type) {
   std::string name{protocol};
+  data_type =
+    data_type.substr(0, data_type.find(first_value_infix)); // The name of a lane has no room for it.
   return data_type == default_data_type ? name : name.append("/").append(data_type);
 }
 

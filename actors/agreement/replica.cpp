@@ -35,7 +35,11 @@ void replica::on_packet(const peer_id& from, const packet& what) {
   std::visit(overloaded{
                [&](const send_ptr& one) { on_request(from, one); },
                [&](const fragment_ptr& one) { on_fragment(from, one); },
-               [&](const echo_message& one) { operations_.on_echo(from, one); },
+               [&](const echo_message& one) {
+                 view_.is_replaced(one.header.source) && one.header.source != self_
+                   ? settlement_.on_echo(from, one)
+                   : operations_.on_echo(from, one);
+               },
                [&](const certificate_packet& one) {
                  if (one.what->header.sequence <= memory_.of(one.what->header.source).delivered())
                    totality_.tell_again(from);
@@ -53,22 +57,25 @@ void replica::on_packet(const peer_id& from, const packet& what) {
                [&](const state_page& one) { state_transfer_.on_part(from, one); },
                [&](const equivocation& one) { accusations_.on_evidence(from, one); },
                [&](const lock_query& one) {
-                 one.gen == retired_notice ? on_retired(from) : lock_export_.on_query(from, one);
+                 one.gen == retired_notice ? presence_.on_retired(from) : lock_export_.on_query(from, one);
                },
-               [&](const lock_answer_ptr& one) {
-                 one->source == self_ ? last_slot_.on_answer(from, one) : lock_import_.on_answer(from, one);
-               },
+               [&](const lock_answer_ptr& one) { on_locks(from, one); },
                [&](const membership::signed_vote_ptr& one) { voting_.on_vote(from, one); },
                [&](const membership::consent_request& one) { consents_.on_request(from, one); },
                [&](const membership::consent_answer& one) { consents_.on_answer(from, one); },
-               [&](const membership::open_approvals& one) { approvals_.on_approvals(from, one); },
+               [&](const membership::open_approvals& one) {
+                 presence_.refresh();
+                 approvals_.on_approvals(from, one);
+               },
              },
              what);
 }
 
 void replica::on_request(const peer_id& from, const send_ptr& what) {
-  locks_.on_request(from, what);
   const auto& header = what->header;
+  if (header.source != self_ && view_.latest_key(header.source) == self_)
+    return settlement_.on_offer(from, what);
+  locks_.on_request(from, what);
   if (fragments_.collects(header) && locks_.request_for(header.source, header.sequence))
     fragments_.close(header);
   deliveries_.on_payload(header.source);
@@ -89,6 +96,10 @@ void replica::on_fragment(const peer_id& from, const fragment_ptr& what) {
 void replica::on_vector(const peer_id& from, const delivered_message& what) {
   if (!check_group(from, what.group))
     return;
+  presence_.on_heard(from);
+  // Members only help each other, so a reader fetches for itself.
+  if (!view_.is_member(self_) && !memory_.has_delivered(what.delivered))
+    anti_entropy_.on_behind({from, false});
   last_slot_.ask(from); // It may have refused our question before it had this group.
   if (const auto wrong = operations_.check(what.delivered))
     return out_.refuse(from, *wrong);
@@ -109,16 +120,23 @@ void replica::on_page(const peer_id& from, const anti_entropy_page& page) {
   });
 }
 
-void replica::on_retired(const peer_id& member) {
-  if (!view_.is_member(member) || reachable_.erase(member) == 0)
-    return;
-  memory_.members.view.retired.insert(member);
-  out_.log(warn, "[MBR] {} has lost data and signs nothing more, so it counts as away", short_name(member));
+void replica::on_locks(const peer_id& from, const lock_answer_ptr& what) {
+  if (what->source == self_)
+    last_slot_.on_answer(from, what);
+  else if (what->gen == own_slots_query)
+    settlement_.on_answer(from, *what);
+  else
+    lock_import_.on_answer(from, what);
+}
+
+void replica::tell_readers(const packet& what) {
+  for (const auto& reader : options_.readers)
+    if (reader != self_ && presence_.connected().contains(reader) && !view_.is_member(reader))
+      journal_.send_when_synced(reader, what);
 }
 
 void replica::on_connected(const peer_id& peer) {
-  reachable_.insert(peer);
-  memory_.members.view.retired.erase(peer);
+  presence_.on_connected(peer);
   last_slot_.ask(peer);
   voting_.on_connected(peer);
   approvals_.send_to(peer);
@@ -129,8 +147,7 @@ void replica::on_connected(const peer_id& peer) {
 }
 
 void replica::on_disconnected(const peer_id& peer) {
-  reachable_.erase(peer);
-  memory_.members.view.retired.erase(peer);
+  presence_.on_disconnected(peer);
   consents_.forget(peer);
   totality_.on_disconnected(peer);
   anti_entropy_.on_disconnected(peer);
@@ -148,9 +165,14 @@ void replica::on_event(const effect& event) {
                  totality_.on_progress();
                  checkpoints_.on_delivered(*one.what);
                },
-               [&](const members_changed&) { on_group_changed(); },
+               [&](const members_changed&) {
+                 on_group_changed();
+                 if (!view_.history.empty())
+                   tell_readers(view_.history.rbegin()->second);
+               },
                [&](const checkpointed& one) {
                  checkpoints_.on_checkpointed();
+                 tell_readers(memory_.checkpoint.proof); // so that they can forget, too
                  if (one.fetched) {
                    on_group_changed();
                    anti_entropy_.on_behind({});
@@ -173,11 +195,21 @@ void replica::on_progress(const peer_id& source) {
   source == self_ ? operations_.on_progress() : locks_.on_progress(source);
   fragments_.on_progress(source);
   lock_export_.on_progress(source);
+  if (view_.predecessors.empty())
+    return;
+  settlement_.on_progress();
+  // The keys of one member wait for each other.
+  for (const auto& keys : {view_.earlier_keys(source), view_.later_keys(source)})
+    for (const auto& key : keys)
+      if (key != self_)
+        locks_.on_progress(key);
 }
 
 /// The members or the checkpoint have changed, which may concern every source.
 void replica::on_group_changed() {
   ledger_.refresh();
+  presence_.refresh();
+  consents_.on_members_changed();
   operations_.on_members_changed();
   approvals_.on_members_changed();
   accusations_.on_members_changed();
@@ -186,6 +218,7 @@ void replica::on_group_changed() {
     return;
   lock_import_.on_members_changed();
   last_slot_.on_members_changed();
+  settlement_.on_members_changed();
   for (const auto& source : memory_.all_sources()) {
     on_progress(source);
     deliveries_.on_progress(source);
@@ -216,8 +249,9 @@ void replica::change_members(request_id id, const membership::reconfig& change, 
   const auto done = [this, id](std::optional<membership::membership_errc> wrong) {
     wrong ? out_.push(answer{id, {std::string{name(*wrong)}}}) : answer_when_stored(id);
   };
+  presence_.refresh();
   if (!forced && keeps_quorum && view_.is_member(self_) &&
-      agreement::vote_warning(view_.voters(), reachable_, change.who, joins))
+      agreement::vote_warning(view_.voters(), presence_.reachable(), change))
     return done(membership::membership_errc::quorum_at_risk);
   forced ? done(voting_.force(change)) : ask_for(change, done);
 }
@@ -252,6 +286,11 @@ void replica::retry() {
   operations_.resend_requests({});
   voting_.resend();
   totality_.retry();
+}
+
+membership::view_ptr replica::view() {
+  presence_.refresh();
+  return std::make_shared<const membership::view>(view_);
 }
 
 std::string replica::dump() const {

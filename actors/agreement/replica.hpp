@@ -6,10 +6,12 @@
 
 #include "actors/agreement/broadcast/deliveries.hpp"
 #include "actors/agreement/broadcast/operations.hpp"
+#include "actors/agreement/broadcast/settlement.hpp"
 #include "actors/agreement/checkpoint/checkpoints.hpp"
 #include "actors/agreement/checkpoint/state_transfer.hpp"
 #include "actors/agreement/group/accusations.hpp"
 #include "actors/agreement/group/approvals.hpp"
+#include "actors/agreement/group/presence.hpp"
 #include "actors/agreement/sync/last_slot.hpp"
 #include "actors/agreement/sync/lock_export.hpp"
 #include "actors/agreement/sync/page_server.hpp"
@@ -37,6 +39,7 @@ public:
   std::optional<brb_errc> catch_up(const peer_id& peer);
   /// Sends again what has not been acknowledged.
   void retry();
+  membership::view_ptr view();
   /// The state as readable text.
   std::string dump() const;
 
@@ -52,25 +55,27 @@ private:
   void on_fragment(const peer_id& from, const fragment_ptr& what);
   void on_vector(const peer_id& from, const delivered_message& what);
   void on_page(const peer_id& from, const anti_entropy_page& page);
-  void on_retired(const peer_id& member);
+  void on_locks(const peer_id& from, const lock_answer_ptr& what);
+  void tell_readers(const packet& what);
   void on_progress(const peer_id& source);
   void on_group_changed();
   void ask_for(const membership::reconfig& change, const membership::completion& done);
   void answer_when_stored(request_id id);
   void on_log_failed();
 
-  std::set<peer_id> reachable_{self_}; ///< the peers actor limits them
+  membership::presence presence_{*this};
   ledger ledger_{options_, memory_};
   membership::consents consents_{*this};
   membership::voting voting_{*this, consents_};
-  membership::approvals approvals_{*this, consents_, voting_, reachable_};
+  membership::approvals approvals_{*this, consents_, voting_, presence_.reachable()};
   accusations accusations_{*this};
   lock_import lock_import_{*this};
-  lock_export lock_export_{*this, lock_import_};
-  last_slot last_slot_{*this, lock_import_, reachable_};
+  last_slot last_slot_{*this, lock_import_, presence_.connected()};
   operations operations_{*this, ledger_};
   fragments fragments_{*this};
   locks locks_{*this, ledger_, lock_import_};
+  lock_export lock_export_{*this, lock_import_, locks_};
+  settlement settlement_{*this, lock_import_, locks_};
   deliveries deliveries_{*this, ledger_, locks_, fragments_};
   anti_entropy anti_entropy_{*this};
   page_server page_server_{*this};

@@ -18,6 +18,8 @@ namespace {
 /// Sent to itself. It queues behind the waiting messages, so that they share one job, one sync and one batch.
 struct flush_now {};
 
+constexpr std::size_t followers_max = 1024; ///< requests that wait for operations
+
 using replica_inside = replica_handle::extend<takes<crypto_result>, takes<persisted>, takes<certified>,
                                               takes<flush_now>, takes<timer_fired>>;
 struct replica_state;
@@ -37,10 +39,19 @@ private:
     time_point deadline;
   };
 
+  struct follower {
+    std::string position;
+    caf::typed_response_promise<operations_told> promised;
+    time_point deadline;
+  };
+
   void feed(const outbox::task& input, const peer_id& from = {});
   request_id open(std::shared_ptr<sure_answer<executed>> done, std::size_t commands);
   void receive(const peer::received& origin, const frame& incoming);
   void expire_requests();
+  bool try_answer(follower& waiting) const;
+  void follow(follower one);
+  void answer_followers();
   void flush();
   void serve(effect& next);
   value_read read(const command& question) const;
@@ -48,6 +59,7 @@ private:
   using outbox_shell::carry_out;
   void carry_out(persist& order);
   void carry_out(save_checkpoint& order);
+  void carry_out(change_records& order);
   void carry_out(answer& order);
   void carry_out(start_instance& order) { instances_.start(std::move(order)); }
   void carry_out(tell_instance& order);
@@ -60,6 +72,8 @@ private:
   std::map<request_id, open_request> requests_;        ///< commands_max, and the joins that wait
   request_id last_request_;
   timer deadline_{out_, [this] { expire_requests(); }}; ///< of the oldest request
+  std::vector<follower> followers_;                     ///< the oldest comes first
+  timer follower_deadline_{out_, [this] { answer_followers(); }};
   bool flush_requested_ = false;
   bool changed_ = false; ///< the value or the voters, since the last flush
 };
@@ -114,6 +128,8 @@ void replica_shell::flush() {
       });
   }
   send_all_frames();
+  if (changed_)
+    answer_followers();
   if (std::exchange(changed_, false) && options_->changed)
     options_->changed();
   const trace_scope none{{}};
@@ -136,6 +152,35 @@ void replica_shell::expire_requests() {
       return deadline_.start(oldest.deadline - out_.now());
     oldest.done->end({std::vector<std::string>(oldest.commands, no_answer_in_time)});
   }
+}
+
+/// Returns false if the follower has to wait longer.
+bool replica_shell::try_answer(follower& waiting) const {
+  auto page = operations_after(memory_, waiting.position);
+  if (page && page->is_empty() && out_.now() < waiting.deadline)
+    return false;
+  waiting.promised.deliver(operations_told{std::move(page)});
+  return true;
+}
+
+void replica_shell::follow(follower one) {
+  if (try_answer(one))
+    return;
+  if (followers_.size() >= followers_max) {
+    one.promised.deliver(operations_told{unexpected(brb_errc::overloaded)});
+    return;
+  }
+  followers_.push_back(std::move(one));
+  if (!follower_deadline_.running())
+    follower_deadline_.start(feed_patience);
+}
+
+void replica_shell::answer_followers() {
+  for (auto& one : std::exchange(followers_, {}))
+    if (!try_answer(one))
+      followers_.push_back(std::move(one));
+  if (!followers_.empty())
+    follower_deadline_.start(followers_.front().deadline - out_.now());
 }
 
 void replica_shell::serve(effect& next) {
@@ -171,6 +216,10 @@ void replica_shell::carry_out(save_checkpoint& order) {
                               encode(promise{covered_promise{covered}})});
 }
 
+void replica_shell::carry_out(change_records& order) {
+  send(self_, links_.store, store::record_order{std::move(order.all)});
+}
+
 void replica_shell::carry_out(answer& order) {
   if (const auto asked = requests_.extract(order.to))
     asked.mapped().done->end({std::move(order.errors)});
@@ -186,7 +235,8 @@ void replica_shell::carry_out(tell_instance& order) {
 
 /// An echo goes to its instance as it has come. The machines judge all other frames.
 void replica_shell::receive(const peer::received& origin, const frame& incoming) {
-  if (const auto* echo = std::get_if<flat<wire::BrbEcho>>(&incoming))
+  if (const auto* echo = std::get_if<flat<wire::BrbEcho>>(&incoming);
+      echo != nullptr && actor_of((*echo)->statement()->header().source()) == options_->self)
     if (const auto to = instances_.find((*echo)->statement()->header().sequence()))
       return send(self_, to, origin, *echo);
   if (const auto decoded = to_packet(incoming, options_->network))
@@ -254,7 +304,22 @@ replica_inside::behavior_type replica_shell::behaviour() {
       return told;
     },
     [this](const read_value& asked) { return read(asked.question); },
-    [this](get_view) { return view_message{std::make_shared<const membership::view>(memory_.members.view)}; },
+    [this](get_operations& asked) {
+      const auto promised = self_->make_response_promise<operations_told>();
+      feed([&] {
+        follow(
+          {std::move(asked.position), promised, out_.now() + (asked.waits ? feed_patience : duration{})});
+      });
+      return promised;
+    },
+    [this](save_value) {
+      return value_saved{memory_.lost ? std::nullopt : std::optional{memory_.value->save()},
+                         replica_->view()};
+    },
+    [this](get_view) {
+      out_.set_time(context_.clock->now());
+      return view_message{replica_->view()};
+    },
     [this](get_dump) { return dump_text{replica_->dump()}; }};
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/agreement/broadcast/operations.hpp"
+#include "actors/agreement/operation_feed.hpp"
 #include "actors/peer/peer_interface.hpp"
 #include "actors/runtime/shell/crypto_desk.hpp"
 #include "actors/runtime/shell/spawn.hpp"
@@ -55,6 +56,24 @@ struct get_operation {
 struct operation_told {
   expected<operation_status, brb_errc> status;
 };
+/// Request: the delivered operations after a position.
+struct get_operations {
+  std::string position;
+  bool waits = true; ///< for up to feed_patience, if there are none yet
+};
+struct operations_told {
+  expected<operation_page, brb_errc> page;
+};
+constexpr duration feed_patience = std::chrono::seconds{3};
+static_assert(feed_patience < answer_timeout);
+
+/// Request: the value as a checkpoint would have it.
+struct save_value {};
+struct value_saved {
+  std::optional<bytes> state; ///< nothing while the checkpoint is damaged
+  membership::view_ptr now;
+};
+
 /// Request: catch up from this peer.
 struct catch_up_from {
   peer_id peer;
@@ -85,7 +104,9 @@ struct dump_text {
 using replica_handle =
   handle<takes<frames_received>, takes<execute>, takes<peer::joined>, takes<peer::left>,
          answers<executed, change_members>, answers<executed, catch_up_from>, answers<executed, retry_all>,
-         answers<value_read, read_value>, answers<view_message, get_view>, answers<dump_text, get_dump>, answers<operation_told, get_operation>>;
+         answers<value_read, read_value>, answers<view_message, get_view>, answers<dump_text, get_dump>,
+         answers<operation_told, get_operation>, answers<operations_told, get_operations>,
+         answers<value_saved, save_value>>;
 
 struct replica_links {
   peer::peers_handle peers;

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "actors/agreement/broadcast/operation_ids.hpp"
+#include "actors/agreement/checkpoint/operation_history.hpp"
 #include "actors/agreement/checkpoint/stable_checkpoint.hpp"
 #include "actors/agreement/group/member_history.hpp"
 #include "actors/agreement/packet.hpp"
@@ -62,7 +63,9 @@ public:
   void rebase(stable_checkpoint to);
 
   /// Sources are all that are or were members, also by `trust`.
-  bool is_source(const peer_id& who) const { return sources.contains(who) || members.view.was_member(who); }
+  bool is_source(const peer_id& who) const {
+    return sources.contains(who) || members.view.was_member(who) || members.view.is_replaced(who);
+  }
   std::set<peer_id> all_sources() const;
   /// An empty one for an unknown source.
   const source_memory& of(const peer_id& source) const;
@@ -80,6 +83,8 @@ public:
   std::map<peer_id, source_memory> sources;
   operation_ids ids;
   bool has_last_slot_quorum = false; ///< A quorum has told this node its last slot (sync/last_slot.hpp).
+  bool has_settled = false;          ///< The key before ours has no open slot (broadcast/settlement.hpp).
+  operation_history history;
   stable_checkpoint checkpoint;
   /// While this is set, the node does not know all of its promises, and makes no new ones about slots.
   std::optional<lost_checkpoint> lost;

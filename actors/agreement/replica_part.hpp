@@ -27,6 +27,21 @@ protected:
   /// Whether this node may use its next sequence number (sync/last_slot.hpp).
   bool knows_last_slot() const { return !options_.may_have_signed || memory_.has_last_slot_quorum; }
 
+  /// Whether this node is a new key whose old one may still have open slots (broadcast/settlement.hpp).
+  bool awaits_settlement() const {
+    return view_.predecessors.contains(self_) && !memory_.has_settled && memory_.of(self_).last_locked() == 0;
+  }
+
+  /// Whether the peer may fetch the group's votes and data.
+  bool may_read(const peer_id& who) const { return options_.readers.contains(who) || view_.is_invited(who); }
+
+  /// Call it before a checkpoint is saved, which makes the memory and the log forget these slots.
+  void keep_history(const delivered_vector& covered) const {
+    if (auto changes = memory_.history.add(memory_, covered, options_.history, options_.wall_ms());
+        !changes.empty())
+      out_.push(change_records{std::move(changes)});
+  }
+
   void log_handling(const peer_id& from) const {
     if (out_.verbose)
       out_.log(info, "[BRB] handling packet from {}->{}", short_name(from), short_name(self_));

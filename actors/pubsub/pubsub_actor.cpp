@@ -122,7 +122,7 @@ service pubsub_service() {
   return {
     "pubsub", configuration::settings(),
     [](const service_links& links, const section_values& with,
-       stored_state&) -> expected<std::optional<service_parts>, explained> {
+       stored_state& stored) -> expected<std::optional<service_parts>, explained> {
       const auto chosen = configuration::read(with);
       if (!chosen)
         return unexpected(chosen.error());
@@ -144,7 +144,8 @@ service pubsub_service() {
       parts.children.push_back(make_child(
         {"pubsub"}, at.at, [setup](auto& on, const auto& as) { return spawn_router(on, as, setup); }));
       parts.metrics = [kept = setup.kept] { return metrics_of(*kept); };
-      parts.commands = console_commands(links, facade);
+      parts.commands =
+        console_commands(links, facade, with.flag("keep_subscriptions") ? stored.records.get() : nullptr);
       parts.conditions = console_conditions(facade);
       parts.routes.push_back({"", topic_list(facade, links.self, chosen->all_topics.scoring.is_on)});
       parts.routes.push_back({"/*", topic_publisher(facade), "POST"});

@@ -115,7 +115,9 @@ private:
 // Private to this folder:
 /// The error says how long a name may be.
 expected<void, explained> check_topic_name(std::string_view topic);
-std::vector<console_command> console_commands(const service_links& links, const topics& of);
+/// Unless `kept` is null, the console's subscriptions are stored, and begin with those that `kept` has.
+std::vector<console_command> console_commands(const service_links& links, const topics& of,
+                                              store::record_store* kept);
 std::vector<console_condition> console_conditions(const topics& of);
 
 } // namespace troupe::pubsub

@@ -189,6 +189,8 @@ std::vector<setting> configuration::settings() {
   return {
     setting{"signed", "sign messages, and refuse those without signature; the same on all nodes of a topic",
             true},
+    setting{"keep_subscriptions",
+            "the console's subscriptions outlive a restart; in a cluster, the default is true", false},
     setting{"d", "peers that a node exchanges all messages of a topic with", std::uint64_t{usual.d}}.range(
       0, 64),
     setting{"d_low", "below so many, more are added", std::uint64_t{usual.d_low}}.range(0, 64),

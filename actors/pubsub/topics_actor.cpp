@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The class for embedders, and the console commands that use it.
 #include "actors/pubsub/pubsub_interface.hpp"
+#include "messages/codec/hex.hpp"
 #include "messages/codec/utf8.hpp"
+#include "messages/crypto/sha256.hpp"
 
 #include <fmt/format.h>
 
@@ -147,17 +149,76 @@ bool topics::has_room_for(const std::string& topic) const {
 
 namespace {
 
-/// The subscriptions of the console, by topic.
-struct console_subscriptions {
-  std::mutex guard;
-  std::map<std::string, subscription> all;
+constexpr std::string_view subscription_prefix = "pubsub/subscription/";
+
+/// The subscriptions of the console. Thread-safe.
+class console_subscriptions {
+public:
+  console_subscriptions(const service_links& links, topics of, store::record_store* kept)
+    : of_(std::move(of)), context_(links.context),
+      store_(kept != nullptr ? links.store : store::orders_handle{}) {
+    if (kept == nullptr)
+      return;
+    const auto until = std::string{subscription_prefix} + '~';
+    for (const auto& one : kept->scan(as_bytes(subscription_prefix), as_bytes(until), SIZE_MAX)
+                             .value_or(std::vector<store::record>{}))
+      if (!one.damaged)
+        begin(std::string{as_text(one.value)});
+  }
+
+  void subscribe(const std::string& name, const console_answer& done) {
+    const std::scoped_lock hold{guard_};
+    begin(name);
+    record(name, true, done);
+  }
+
+  void unsubscribe(const std::string& name, const console_answer& done) {
+    const std::scoped_lock hold{guard_};
+    if (all_.erase(name) == 0)
+      return done(failure("unsubscribe: there is no subscription to " + printable(name)));
+    record(name, false, done);
+  }
+
+private:
+  void begin(const std::string& name) {
+    const auto print = [context = context_](const message_ptr& what) {
+      const auto author = what->author().empty() ? "" : short_name(what->author()) + ": ";
+      context.line(log_level::info, fmt::format("[{}] {}{}", printable(what->topic()), author,
+                                                printable(as_text(what->data()), printed_max)));
+    };
+    if (!all_.contains(name))
+      all_.emplace(name, of_.subscribe(name, print));
+  }
+
+  void record(const std::string& name, bool is_subscribed, const console_answer& done) const {
+    const auto text = (is_subscribed ? "subscribed to " : "unsubscribed from ") + printable(name);
+    if (!store_)
+      return done(text);
+    // The name of a topic may be longer than a key.
+    const auto key = to_bytes(as_bytes(std::string{subscription_prefix} + to_hex(sha256(as_bytes(name)))));
+    post(store_,
+         store::record_order{{{key, is_subscribed ? std::optional{to_bytes(as_bytes(name))} : std::nullopt}},
+                             true,
+                             [text, done](bool is_written) {
+                               is_written
+                                 ? done(text)
+                                 : done(failure(text + " only until a restart, as the disk takes no writes"));
+                             }});
+  }
+
+  const topics of_;
+  const node_context context_;
+  const store::orders_handle store_; ///< null if nothing is kept
+  std::mutex guard_;
+  std::map<std::string, subscription> all_;
 };
 
 } // namespace
 
-std::vector<console_command> console_commands(const service_links& links, const topics& of) {
+std::vector<console_command> console_commands(const service_links& links, const topics& of,
+                                              store::record_store* kept) {
   using argument = console_command::argument;
-  const auto subscriptions = std::make_shared<console_subscriptions>();
+  const auto subscriptions = std::make_shared<console_subscriptions>(links, of, kept);
   console_command publish{"publish", "help: publish <topic> <text>",
                           "send a text to all subscribers of a topic"};
   publish.arguments = {argument::text, argument::rest};
@@ -170,31 +231,19 @@ std::vector<console_command> console_commands(const service_links& links, const 
   console_command subscribe{"subscribe", "help: subscribe <topic>", "print the messages of a topic"};
   subscribe.arguments = {argument::text};
   subscribe.arguments_min = 1;
-  subscribe.run = [of, subscriptions, context = links.context](const std::vector<std::string>& given,
-                                                               const console_answer& done) {
+  subscribe.run = [of, subscriptions](const std::vector<std::string>& given, const console_answer& done) {
     const auto& name = given[0];
     if (const auto valid = check_topic_name(name); !valid)
       return done(failure("subscribe: " + valid.error().text));
     if (!of.has_room_for(name))
       return done(failure(fmt::format("subscribe: {} topics are in use: unsubscribe from one", topics_max)));
-    const auto print = [context](const message_ptr& what) {
-      const auto author = what->author().empty() ? "" : short_name(what->author()) + ": ";
-      context.line(log_level::info, fmt::format("[{}] {}{}", printable(what->topic()), author,
-                                                printable(as_text(what->data()), printed_max)));
-    };
-    const std::lock_guard hold{subscriptions->guard};
-    if (!subscriptions->all.contains(name))
-      subscriptions->all.emplace(name, of.subscribe(name, print));
-    done("subscribed to " + printable(name));
+    subscriptions->subscribe(name, done);
   };
   console_command unsubscribe{"unsubscribe", "help: unsubscribe <topic>", "end `subscribe`"};
   unsubscribe.arguments = {argument::text};
   unsubscribe.arguments_min = 1;
   unsubscribe.run = [subscriptions](const std::vector<std::string>& given, const console_answer& done) {
-    const std::lock_guard hold{subscriptions->guard};
-    if (subscriptions->all.erase(given[0]) == 0)
-      return done(failure("unsubscribe: there is no subscription to " + printable(given[0])));
-    done("unsubscribed from " + printable(given[0]));
+    subscriptions->unsubscribe(given[0], done);
   };
   console_command list{"topics", "help: topics", "list the topics of this node and its peers"};
   list.run = [of](const auto&, const console_answer& done) {

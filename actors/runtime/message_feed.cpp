@@ -97,10 +97,14 @@ http_response message_feed::open(const std::function<subscription(sink)>& subscr
   if (!reader->has_room())
     return try_again_response(fmt::format("{} clients read messages already: close some", readers_max));
   reader->start(subscribe);
+  return event_stream_response(reader);
+}
+
+http_response event_stream_response(std::shared_ptr<http_body> events) {
   // Without the second header, nginx holds events back until its buffer is full.
   return {.content_type = "text/event-stream",
           .headers = {{"Cache-Control", "no-store"}, {"X-Accel-Buffering", "no"}},
-          .stream = reader,
+          .stream = std::move(events),
           .is_live = true};
 }
 

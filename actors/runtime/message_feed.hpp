@@ -34,6 +34,9 @@ private:
   std::shared_ptr<std::atomic<std::size_t>> readers_ = std::make_shared<std::atomic<std::size_t>>(0);
 };
 
+/// Sends the pieces of `events` as server-sent events.
+http_response event_stream_response(std::shared_ptr<http_body> events);
+
 /// 503 for a request that had no effect.
 http_response try_again_response(std::string_view why);
 

@@ -28,7 +28,7 @@ expected<operation, errc> decode(byte_view encoded) {
   if (aligned.empty() || !verifier.VerifyBuffer<wire::AccountsOperation>(nullptr))
     return unexpected(errc::malformed);
   const auto& from = *flatbuffers::GetRoot<wire::AccountsOperation>(aligned.data());
-  if (from.action() < 1 || from.action() > 3 || !from.owner())
+  if (from.action() < 1 || from.action() > 4 || !from.owner())
     return unexpected(errc::malformed);
   const bool transfer = from.action() != 1;
   if (transfer != (from.to() != nullptr) || transfer != (from.counter() != 0))
@@ -46,6 +46,8 @@ std::string describe(byte_view encoded) {
     return "Malformed";
   if (op->what == action::open)
     return fmt::format("Open({}, {})", short_name(op->owner), op->amount);
+  if (op->what == action::inherit)
+    return fmt::format("Inherit({}, {})", short_name(op->owner), short_name(op->to));
   return fmt::format("{}({}.{}, {}, {})", op->what == action::pay ? "Pay" : "Transfer", short_name(op->owner),
                      op->counter, short_name(op->to), op->amount);
 }

@@ -9,7 +9,9 @@
 namespace troupe::accounts {
 
 /// `pay` is a transfer that names all that the owner has ever paid to the account, and moves the difference.
-enum class action : std::uint8_t { open = 1, transfer = 2, pay = 3 };
+/// `inherit` gives a new key the account of the old key in `to`. Its counter follows that key's last
+/// transfer.
+enum class action : std::uint8_t { open = 1, transfer = 2, pay = 3, inherit = 4 };
 
 struct operation {
   action what = action::open;

@@ -14,6 +14,21 @@ constexpr std::string_view vote_purpose = "troupe/membership/vote/v1";
 constexpr std::string_view consent_purpose = "troupe/membership/consent/v1";
 constexpr std::string_view approval_purpose = "troupe/membership/approval/v1";
 constexpr std::size_t text_size_max = 2048;
+constexpr std::uint8_t replacement_code = 3;
+
+std::uint8_t code_of(const reconfig& change) {
+  return change.replaces.empty() ? static_cast<std::uint8_t>(change.kind) : replacement_code;
+}
+
+/// `replaced` must be there for a replacement, and only for one.
+std::optional<reconfig> change_of(std::uint64_t code, const wire::Key32& subject,
+                                  const wire::Key32* replaced) {
+  if (code < 1 || code > replacement_code || (code == replacement_code) != (replaced != nullptr))
+    return std::nullopt;
+  if (replaced != nullptr)
+    return reconfig{change_kind::join, actor_of(subject), actor_of(*replaced)};
+  return reconfig{static_cast<change_kind>(code), actor_of(subject)};
+}
 
 using index = std::map<digest, signed_vote_ptr>;
 
@@ -101,20 +116,23 @@ void lay_out(signed_vote& vote, std::string_view network) {
   const auto group = to_wire(vote.group);
   const auto voter = key_of(vote.voter);
   const auto subject = proposes ? key_of(vote.change.who) : wire::Key32{};
+  const bool replaces = !vote.change.replaces.empty();
+  const auto replaced = replaces ? key_of(vote.change.replaces) : wire::Key32{};
   const auto voters = to_wire(vote.voters.value_or(digest{}));
   builder.Finish(wire::CreateVoteBody(
     builder, &group, vote.gen.value(), &voter, static_cast<std::uint8_t>(vote.ballot),
-    proposes ? static_cast<std::uint8_t>(vote.change.kind) : std::uint8_t{0}, proposes ? &subject : nullptr,
-    nested_at, consent_at, faults_at, approvals_at, vote.round, vote.voters ? &voters : nullptr));
+    proposes ? code_of(vote.change) : std::uint8_t{0}, proposes ? &subject : nullptr, nested_at, consent_at,
+    faults_at, approvals_at, vote.round, vote.voters ? &voters : nullptr, replaces ? &replaced : nullptr));
   vote.body.assign(builder.GetBufferPointer(), builder.GetBufferPointer() + builder.GetSize());
   vote.id = signing_digest(vote_purpose, network, vote.body);
 }
 
 expected<void, agreement_codec_errc> read_proposal(const wire::VoteBody& body, signed_vote& vote) {
-  if (body.change() < 1 || body.change() > 2 || !body.subject() ||
-      (body.nested() && body.nested()->size() > 0) || body.faults())
+  const auto change =
+    body.subject() ? change_of(body.change(), *body.subject(), body.replaced()) : std::nullopt;
+  if (!change || (body.nested() && body.nested()->size() > 0) || body.faults())
     return unexpected(agreement_codec_errc::malformed);
-  vote.change = {static_cast<change_kind>(body.change()), actor_of(*body.subject())};
+  vote.change = *change;
   vote.consent = read(body.consent());
   if (vote.consent && vote.change.kind != change_kind::join)
     return unexpected(agreement_codec_errc::malformed);
@@ -337,20 +355,28 @@ consent_answer decode(const wire::ConsentAnswer& frame) {
 }
 
 digest approval_digest(std::string_view network, const group_id& group, const approval& what) {
-  const wire::ApprovalStatement statement{to_wire(group), key_of(what.change.who),
-                                          static_cast<std::uint64_t>(what.change.kind), what.first.value(),
-                                          what.last.value()};
-  return signing_digest(approval_purpose, network,
-                        {reinterpret_cast<const std::uint8_t*>(&statement), sizeof(statement)});
+  const wire::ApprovalStatement statement{to_wire(group), key_of(what.change.who), code_of(what.change),
+                                          what.first.value(), what.last.value()};
+  auto content = to_bytes({reinterpret_cast<const std::uint8_t*>(&statement), sizeof(statement)});
+  if (!what.change.replaces.empty()) {
+    const auto replaced = key_of(what.change.replaces);
+    content.insert(content.end(), replaced.bytes()->begin(), replaced.bytes()->end());
+  }
+  return signing_digest(approval_purpose, network, content);
 }
 
 flat<wire::OpenApprovals> encode(const open_approvals& what) {
   std::vector<wire::ApprovedChange> changes;
-  for (const auto& one : what.all)
-    changes.emplace_back(key_of(one.change.who), static_cast<std::uint64_t>(one.change.kind), laid_out(one));
+  std::vector<wire::Key32> replaced;
+  for (const auto& one : what.all) {
+    changes.emplace_back(key_of(one.change.who), code_of(one.change), laid_out(one));
+    if (!one.change.replaces.empty())
+      replaced.push_back(key_of(one.change.replaces));
+  }
   flatbuffers::FlatBufferBuilder builder;
   const auto group = to_wire(what.group);
-  builder.Finish(wire::CreateOpenApprovalsDirect(builder, &group, &changes));
+  builder.Finish(
+    wire::CreateOpenApprovalsDirect(builder, &group, &changes, replaced.empty() ? nullptr : &replaced));
   return flat<wire::OpenApprovals>::of(builder);
 }
 
@@ -358,17 +384,20 @@ expected<open_approvals, agreement_codec_errc> decode(const wire::OpenApprovals&
   if (frame.changes()->size() > approvals_max)
     return unexpected(agreement_codec_errc::too_many);
   open_approvals result{from_wire(*frame.group()), {}};
-  for (const auto& one : structs_in(frame.changes())) {
-    if (one.change() < 1 || one.change() > 2)
+  const auto replaced = structs_in(frame.replaced());
+  for (std::size_t used = 0; const auto& one : structs_in(frame.changes())) {
+    const bool has_key = one.change() == replacement_code && used < replaced.size();
+    const auto change = change_of(one.change(), one.subject(), has_key ? &replaced[used++] : nullptr);
+    if (!change)
       return unexpected(agreement_codec_errc::malformed);
-    result.all.push_back(
-      read(one.approval(), {static_cast<change_kind>(one.change()), actor_of(one.subject())}));
+    result.all.push_back(read(one.approval(), *change));
   }
   return result;
 }
 
 std::string text(const reconfig& change) {
-  return (change.kind == change_kind::join ? "J" : "L") + short_name(change.who);
+  return (change.kind == change_kind::join ? "J" : "L") + short_name(change.who) +
+         (change.replaces.empty() ? "" : " for " + short_name(change.replaces));
 }
 
 std::string text(const signed_vote& vote) {

@@ -27,6 +27,8 @@ enum class change_kind : std::uint8_t { join = 1, leave = 2 };
 struct reconfig {
   change_kind kind = change_kind::join;
   peer_id who;
+  /// If it is not empty, the joiner is the new key of this member, and this key leaves for good.
+  peer_id replaces = {};
   friend auto operator<=>(const reconfig&, const reconfig&) = default;
   friend bool operator==(const reconfig&, const reconfig&) = default;
 };

@@ -61,7 +61,7 @@ bool only_reads(const guarded_route& guarded) {
   static const std::set<std::string_view> below_api{
     "openapi.json", "peers", "peers/*", "network", "actors", "events", "cluster",
     "trace", "trace/*", "trace/export", "snapshot", "snapshot/*",
-    "agreement", "agreement/value", "agreement/file", "agreement/operation",
+    "agreement", "agreement/value", "agreement/file", "agreement/operation", "agreement/operations",
     "pubsub", "overlay", "overlay/nodes/*", "overlay/closest/*",
     "blocks", "blocks/debts", "blocks/spent", "blocks/*/status", "chunks", "chunks/files", "chunks/*/status",
     "feeds", "feeds/pins", "insurance", "insurance/cheats/*",

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "node/cluster/cluster_file.hpp"
 
+#include "actors/store/data_directory.hpp"
 #include "actors/store/posix_file.hpp"
 #include "actors/store/text_file.hpp"
 #include "messages/codec/hex.hpp"
+#include "messages/codec/peer_id_text.hpp"
 #include "messages/codec/utf8.hpp"
 #include "messages/crypto/random.hpp"
 #include "node/cluster/plane.hpp"
@@ -122,6 +124,40 @@ expected<void, explained> make_cluster(const fs::path& folder, std::size_t nodes
     if (const auto made = certify(folder / "certificates", fmt::format("worker-{}", i)); !made)
       return made;
   return {};
+}
+
+std::string founding_settings(std::string_view group_changes, const std::vector<peer_id>& founders) {
+  auto text = fmt::format("[agreement]\ngroup_changes = \"{}\"\nfounders = [\n", group_changes);
+  for (const auto& founder : founders)
+    text += fmt::format("  \"{}\",\n", to_base58(founder));
+  return text + "]\n";
+}
+
+expected<void, explained> found_group(const fs::path& folder, std::string_view group_changes) {
+  constexpr std::size_t founders_max = 32;
+  const auto file = read_cluster_file(folder);
+  if (!file)
+    return unexpected(file.error());
+  if (file->nodes.empty() || file->nodes.size() > founders_max)
+    return unexpected(explained{fmt::format("a group has 1 to {} members (choose --nodes)", founders_max)});
+  const auto path = folder / "node.toml";
+  const auto settings = fs::exists(path) ? store::read_text_file(path.string()) : std::string{};
+  if (!settings)
+    return unexpected(explained{fmt::format("{} {}", path.string(), settings.error().text)});
+  if (settings->contains("agreement"))
+    return unexpected(
+      explained{path.string() + " has settings of agreement (take them out, and add them again afterwards)"});
+  std::vector<peer_id> founders;
+  for (const auto& name : file->nodes) {
+    const auto data = store::data_directory::open(folder / "nodes" / name);
+    if (!data)
+      return unexpected(data.error());
+    if (const auto type = data->recorded(store::purpose::type); !type || *type)
+      return unexpected(explained{name + " has run already, so it founds no group (choose a new --folder)"});
+    founders.push_back(data->identity().id());
+  }
+  return replace_file(path, *settings + (settings->empty() ? "" : "\n") +
+                              founding_settings(group_changes, founders));
 }
 
 expected<void, explained> check_worker_name(std::string_view name) {

@@ -2,6 +2,7 @@
 // The files in the folder of a cluster (docs/protocols/cluster.md, "The folder"). Blocking.
 #pragma once
 
+#include "messages/types/peer_id.hpp"
 #include "node/cluster/roster.hpp"
 
 #include <filesystem>
@@ -23,6 +24,11 @@ expected<void, explained> replace_file(const std::filesystem::path& path, const 
 /// for example after an interruption.
 expected<void, explained> make_cluster(const std::filesystem::path& folder, std::size_t nodes,
                                        std::size_t workers);
+/// The section [agreement] of a group with these founders, and with this rule for changes.
+std::string founding_settings(std::string_view group_changes, const std::vector<peer_id>& founders);
+/// Gives all nodes of the cluster their keys, and adds them to node.toml as the founders of one group. Fails
+/// if a node has run already, or if that file has a section [agreement].
+expected<void, explained> found_group(const std::filesystem::path& folder, std::string_view group_changes);
 /// Makes the certificate of a worker with a name of the operator's choice, unless the worker has one.
 expected<void, explained> certify_worker(const std::filesystem::path& folder, const std::string& name);
 /// The error says which names a worker can have.

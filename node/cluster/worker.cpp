@@ -112,6 +112,10 @@ expected<node_config, explained> config_of(const worker::options& with, const st
   }
   if (loaded->origins.at("node.log") == "default")
     config.log = "warn"; // a worker runs many nodes
+  // Nobody types the commands again when a node moves.
+  if (const auto origin = loaded->origins.find("pubsub.keep_subscriptions");
+      origin != loaded->origins.end() && origin->second == "default")
+    config.services[origin->first] = true;
   config.data = name.empty() ? "" : (with.folder / "nodes" / name).string();
   if (!with.listen.empty())
     config.listen = {with.listen};

@@ -7,7 +7,7 @@ import {several} from "./text.js";
 import {teller} from "./transfer.js";
 
 /** @typedef {{peer: string, actor: string}} member */
-/** @typedef {member & {change: string, approved_by: member[], missing: number}} request */
+/** @typedef {member & {change: string, replaces?: member, approved_by: member[], missing: number}} request */
 
 export const topics = ["network"];
 export const poll_ms = 2000;
@@ -18,13 +18,21 @@ const tell = teller(at("told"));
 
 export const show = () => "Group";
 
+/**
+ * @param {request} asked
+ * @param {"peer" | "actor"} id whether nodes are named by their whole or their short ids
+ */
+const wish = (asked, id) => `${asked[id]} ${asked.change}s${asked.replaces ? ` ${asked.replaces[id]}` : ""}`;
+
 /** @param {request} asked */
-async function approve({change, peer, actor}) {
-  if (!confirm(`Approve that ${peer} ${change}s? You cannot take an approval back.`))
+async function approve(asked) {
+  const {change, peer, replaces} = asked;
+  if (!confirm(`Approve that ${wish(asked, "peer")}? You cannot take an approval back.`))
     return;
   try {
-    await load(`agreement/${change}/${encodeURIComponent(peer)}`, "POST");
-    tell(`This node has approved that ${actor} ${change}s.`);
+    const subject = replaces ? `${encodeURIComponent(replaces.peer)}?with=` : "";
+    await load(`agreement/${change}/${subject}${encodeURIComponent(peer)}`, "POST");
+    tell(`This node has approved that ${wish(asked, "actor")}.`);
   } catch (error) {
     tell(`The approval has failed: ${error.message}`, true);
   }
@@ -37,9 +45,9 @@ async function approve({change, peer, actor}) {
  */
 function request_row(asked, self) {
   const may_approve = Boolean(self) && asked.missing > 0 && !asked.approved_by.some(one => one.peer === self);
-  const cells = [`${asked.actor} ${asked.change}s`, make("code", {}, asked.peer), asked.approved_by.map(one => one.actor).join(", "),
+  const cells = [wish(asked, "actor"), make("code", {}, asked.peer), asked.approved_by.map(one => one.actor).join(", "),
     asked.missing ? several(asked.missing, "more approval") : "the vote",
-    may_approve && button("Approve", `that ${asked.actor} ${asked.change}s`, () => approve(asked))];
+    may_approve && button("Approve", `that ${wish(asked, "actor")}`, () => approve(asked))];
   return make("tr", {}, cells.map(cell => make("td", {}, cell)));
 }
 

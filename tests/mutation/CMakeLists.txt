@@ -50,11 +50,26 @@ troupe_mutation(forged_vote_accepted SOURCE actors/agreement/group/voting.cpp
   STATEMENT "return out_.refuse(from, membership_errc::signature)" BECOMES "if (checks.empty()) { return out_.refuse(from, membership_errc::signature)$<SEMICOLON> }"
   SCENARIO forged-votes CHECK votes-cast SEEDS 50)
 troupe_mutation(approvals_not_counted SOURCE actors/agreement/group/approval_rules.cpp
-  EXPRESSION "counted.size() >= approvals_needed(now.voters().size())" BECOMES "true"
+  EXPRESSION "counted.size() >= needed_for(counted, now)" BECOMES "true"
   SCENARIO takeover CHECK no-takeover SEEDS 20)
 troupe_mutation(approval_used_twice SOURCE actors/agreement/group/approval_rules.cpp
   EXPRESSION "now.history.lower_bound(given.first)" BECOMES "now.history.end()"
   SCENARIO takeover CHECK no-takeover SEEDS 50)
+troupe_mutation(repeated_id_is_new SOURCE actors/agreement/broadcast/operations.cpp
+  EXPRESSION "one.name && join_first(one)" BECOMES "false"
+  UNIT_TEST "years: no honest*")
+troupe_mutation(last_slot_not_awaited SOURCE actors/agreement/broadcast/operations.cpp
+  EXPRESSION "!knows_last_slot() || awaits_settlement()" BECOMES "awaits_settlement()"
+  UNIT_TEST "years: no honest*")
+troupe_mutation(new_key_opens_again SOURCE actors/agreement/types/accounts_outlook.cpp
+  EXPRESSION "open() || account_to_inherit()" BECOMES "open()"
+  UNIT_TEST "new key: gets no second*")
+troupe_mutation(old_key_not_settled SOURCE actors/agreement/broadcast/locks.cpp
+  EXPRESSION "!has_settled_before(source, memory_, imports_)" BECOMES "false"
+  UNIT_TEST "new key: gets no echo*")
+troupe_mutation(inheritance_counts_twice SOURCE actors/agreement/types/accounts_outlook.cpp
+  STATEMENT "left += of_.at(earlier.from).balance" BECOMES "left += 2 * of_.at(earlier.from).balance"
+  UNIT_TEST "new key: keeps the account*")
 troupe_mutation(precommit_locks_nothing SOURCE actors/agreement/group/rounds.cpp
   EXPRESSION "lock->gen == view_.gen.next()" BECOMES "lock->gen == view_.gen"
   UNIT_TEST "rounds: a lock outlives*")

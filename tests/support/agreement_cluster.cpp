@@ -74,6 +74,9 @@ void agreement_node::carry_out(const brb::effect& order) {
   std::visit(overloaded{
                [&](const brb::send_packet& one) { cluster_.send(id, one.to, one.what); },
                [&](const persist& one) { die_if_told(one); },
+               [&](const brb::change_records& one) {
+                 static_cast<void>(driver_->checkpoint_store.write(one.all));
+               },
                [&](const brb::answer& one) {
                  if (one.to == for_execute)
                    answers.push_back(one.errors.at(0));
@@ -105,14 +108,17 @@ void agreement_node::die_if_told(const persist& order) {
     }
 }
 
-std::string agreement_node::change(membership::change_kind kind, std::size_t other, bool forced, bool keeps_quorum) {
+std::string agreement_node::change(membership::change_kind kind, std::size_t other, bool forced,
+                                   bool keeps_quorum, const peer_id& replaced) {
   last_change_.reset();
-  feed([&] { replica_->change_members(for_change, {kind, actor_number(other)}, forced, keeps_quorum); });
+  feed([&] {
+    replica_->change_members(for_change, {kind, actor_number(other), replaced}, forced, keeps_quorum);
+  });
   return last_change_.value_or("");
 }
 
-std::string agreement_node::join(std::size_t other) {
-  change(membership::change_kind::join, other, false);
+std::string agreement_node::join(std::size_t other, std::optional<std::size_t> replaced) {
+  change(membership::change_kind::join, other, false, false, replaced ? actor_number(*replaced) : peer_id{});
   if (!last_change_ && cluster_.deliver_one(id, actor_number(other)))
     cluster_.deliver_one(actor_number(other), id);
   return last_change_.value_or("");

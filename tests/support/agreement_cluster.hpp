@@ -21,7 +21,8 @@ public:
   std::string untrust(std::size_t other) { return change(membership::change_kind::leave, other, true); }
   std::string leave(std::size_t other) { return change(membership::change_kind::leave, other, false); }
   /// The joiner is asked for its consent at once, and these packets are never lost.
-  std::string join(std::size_t other);
+  std::string join(std::size_t other, std::optional<std::size_t> replaced = {});
+  std::string replace(std::size_t old_key, std::size_t new_key) { return join(new_key, old_key); }
 
   /// The answer is appended to `answers`.
   void execute(std::string action, std::uint64_t value, brb::answer_when when = brb::answer_when::promised);
@@ -59,7 +60,8 @@ private:
   void feed(const brb::outbox::task& input);
   void carry_out(const brb::effect& order);
   void die_if_told(const persist& order);
-  std::string change(membership::change_kind kind, std::size_t other, bool forced, bool keeps_quorum = false);
+  std::string change(membership::change_kind kind, std::size_t other, bool forced, bool keeps_quorum = false,
+                     const peer_id& replaced = {});
 
   agreement_cluster& cluster_;
   const std::size_t number_;

@@ -51,8 +51,9 @@ struct test_cluster {
   temporary_directory directory;
   std::string folder = directory.path() + "/c";
 
-  test_cluster(std::size_t nodes, std::size_t workers) {
-    REQUIRE(cluster({"init", "--nodes", std::to_string(nodes)}).code == 0);
+  test_cluster(std::size_t nodes, std::size_t workers, words init = {}) {
+    init.insert(init.begin(), {"init", "--nodes", std::to_string(nodes)});
+    REQUIRE(cluster(init).code == 0);
     const auto up = cluster({"up", "--workers", std::to_string(workers), "--listen", "127.0.0.1:0"});
     INFO(up.output);
     REQUIRE(up.code == 0);
@@ -581,6 +582,24 @@ void add_during_kills(std::size_t kills) {
 TEST_CASE("cluster: kills lose nothing that was acknowledged", "[system][cluster]") {
   const char* const wanted = std::getenv("TROUPE_KILLS");
   add_during_kills(wanted ? std::strtoul(wanted, nullptr, 10) : 5);
+}
+
+TEST_CASE("cluster: init founds a group, and a node that moves keeps its subscriptions",
+          "[system][cluster]") {
+  const test_cluster at{4, 2, {"--group-changes", "approved"}};
+  CHECK(at.cluster({"init", "--group-changes", "open"}).code != 0);
+  REQUIRE(soon([&] { return at.call("node-1", {"add", "3"}).code == 0; }));
+  REQUIRE(at.call("node-1", {"subscribe", "news"}).code == 0);
+  REQUIRE(at.call("node-1", {"subscribe", "ads"}).code == 0);
+  REQUIRE(at.call("node-1", {"unsubscribe", "ads"}).code == 0);
+  const auto first = at.worker_of("node-1");
+  REQUIRE(at.cluster({"drain", first}).code == 0);
+  REQUIRE(soon([&] {
+    return at.call("node-1", {"topics"}).output.contains("news: subscribed") &&
+           at.worker_of("node-1") != first;
+  }));
+  CHECK_FALSE(at.call("node-1", {"topics"}).output.contains("ads: subscribed"));
+  CHECK(soon([&] { return at.call("node-4", {"read"}).output == "{3}\n"; }));
 }
 
 } // namespace cluster_test

@@ -263,4 +263,23 @@ TEST_CASE("tokens: a call that waits ends when the node stops", "[system][tokens
   CHECK_FALSE(awaited);
 }
 
+TEST_CASE("tokens: a program hears of delivered operations, and goes on from a position", "[system]") {
+  std::promise<brb::delivered_operation> heard;
+  std::promise<std::string> refused;
+  const founder on;
+  const auto before = result_of(on.group.operations_after(brb::from_now, use_future)).value().position;
+  auto following =
+    on.group.follow(before, [&heard](const auto& page) { heard.set_value(page->operations.at(0)); });
+  REQUIRE(result_of(on.group.add(7, use_future)));
+  const auto first = result_of(heard.get_future());
+  following = on.group.follow("soon", [&refused](const auto& page) { refused.set_value(page.error().text); });
+  CHECK(result_of(refused.get_future()) == "BadPosition");
+  CHECK(first.source == on.self->self());
+  CHECK(first.what.arguments == std::vector<std::string>{"7"});
+  REQUIRE(result_of(on.group.remove(7, use_future, brb::answer_when::delivered)));
+  const auto next = result_of(on.group.operations_after(first.position, use_future)).value();
+  REQUIRE(next.operations.size() == 1);
+  CHECK(next.operations[0].what.action == "remove");
+}
+
 } // namespace completion_tokens_test

@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """groups_test.py TROUPE CLASS: how operators change a voting group (docs/guides/replicated-data.md)."""
 
+import http.client
+import json
+import subprocess
 import sys
 import unittest
 
 from networks_test import TROUPE, NodesCase
-from programs import Node, eventually, expect, fetch
+from programs import PATIENCE_S, Node, eventually, expect, fetch
 
 OPEN = ("--group-changes", "open")
 
@@ -71,6 +74,92 @@ class Approval(GroupCase):
             node.ask("wait peers 2 60", f"trust {founder.id}")
         self.assertIn("--group-changes", founder.ask(f"join {other.id}", f"join {other.id}"))
         expect(len(founder.json("/api/v1/agreement")["members"]), 1)
+
+
+class Years(GroupCase):
+    def new_key(self, name):
+        """Returns the settings that name the key, and its id."""
+        key = self.folder / f"{name}.key"
+        made = subprocess.run([TROUPE, "keygen", key], capture_output=True, text=True, check=True).stdout
+        return f'[node]\nkey = "{key}"\n', made[made.index("12D3KooW") :][:52]
+
+    def start_with(self, text, *peers):
+        settings = self.folder / f"{len(self.nodes)}.toml"
+        settings.write_text(text)
+        return self.start("--config", settings, *(word for peer in peers for word in ("--peer", peer.address)))
+
+    def events(self, node, query="", **headers):
+        connection = http.client.HTTPConnection(node.api, timeout=PATIENCE_S)
+        self.addCleanup(connection.close)
+        connection.request("GET", "/api/v1/agreement/operations" + query, headers=headers)
+        response = connection.getresponse()
+        expect(response.status, 200)
+        fields = {}
+        while line := response.readline().decode():
+            if line == "\n" and "data" in fields:
+                yield fields["event"], fields.get("id"), json.loads(fields["data"])
+                fields = {}
+            name, _, value = line.strip().partition(": ")
+            fields[name] = value
+
+    def test_each_member_is_replaced_while_an_auditor_follows(self):
+        keys = [self.new_key(f"key{number}") for number in range(5)]
+        readers = f'readers = ["{keys[4][1]}"]\n'
+        rules = f'[agreement]\ntype = "at2"\nopening_balance = 100\nfounders = {[key for _, key in keys[:4]]}\n'
+        members = []
+        for settings, _ in keys[:4]:
+            members.append(self.start_with(settings + rules + readers, *members))
+        auditor = self.start_with(keys[4][0] + rules, *members)
+        for member in members:
+            member.ask("wait peers 5 60", "open 100")
+        eventually(lambda: [expect(each.ask("balance").count(": 100"), 4) for each in (*members, auditor)])
+        stream = self.events(auditor)
+        kind, position, first = next(stream)
+        expect((kind, first["value"].count(": 100")), ("subscribed", 4))
+
+        for turn in range(4):
+            old, *others = members
+            new = self.start_with(others[0].ask("group") + "\n" + readers, *members, auditor)
+            for member in members:
+                eventually(lambda member=member: self.assertIn(new.id, member.http("/api/v1/peers").decode()))
+            if turn % 2:
+                old.stop()
+                for member in others:
+                    member.http(f"/api/v1/agreement/replace/{old.id}?with={new.id}", b"")
+            else:
+                self.assertIn("1 more must type", old.ask(f"replace me {new.id}"))
+                others[0].ask(f"replace {old.id} {new.id}")
+            eventually(lambda new=new: self.assertRegex(new.ask("balance me"), r"^\d+$"))
+            old.stop()
+            members = [*others, new]
+            new.ask(f"transfer {others[0].id} {turn + 1}")
+            expect([next(stream)[2]["action"] for _ in range(2)], ["inherit", "transfer"])
+
+        eventually(lambda: expect([auditor.ask(f"balance {key}") for _, key in keys[:4]], ["103", "99", "99", "99"]))
+        expect({each["peer"] for each in auditor.json("/api/v1/agreement")["members"]}, {each.id for each in members})
+        again = self.events(auditor, "?after=start", **{"Last-Event-ID": position})
+        expect([next(again)[0] for _ in range(9)], ["subscribed"] + ["operation"] * 8)
+        expect(fetch(auditor.api, "GET", "/api/v1/agreement/operations?after=7")[0].status, 400)
+        stranger = self.start_with(rules, *members)
+        expect(stranger.ask("wait peers 5 60", "balance"), "{}")
+        self.assertIn("agreement.readers", stranger.ask("health"))
+
+    def test_an_open_group_moves_to_approval_with_its_value(self):
+        old = self.start(*OPEN)
+        old.ask("trust me", "add 3", "wait read {3} 60")
+        text = old.ask("group next")
+        old.stop()
+        key = f'[node]\nkey = "{old.folder}/identity.key"\n'
+        new = self.start_with(text.replace("[node]\n", key))
+        new.ask("add 4", "wait read {3, 4} 60")
+        expect((new.ask("group"), new.json("/api/v1/agreement")["group_changes"]), (text, "approved"))
+        joiner = self.start_with(text, new)
+        new.ask("wait peers 2 60", f"join {joiner.id}")
+        joiner.wait_until("read {3, 4}")
+        with self.assertRaisesRegex(RuntimeError, "began with another agreement.first_value"):
+            self.restart(joiner)
+        with self.assertRaisesRegex(RuntimeError, "first_value is no value of the type tree"):
+            self.start_with(text.replace("orswot", "tree"))
 
 
 if __name__ == "__main__":

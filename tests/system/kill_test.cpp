@@ -31,6 +31,7 @@ struct pair_of_nodes {
     b->type("peer " + a.address());
     b->await("peers 2");
     b->type("trust " + id_a);
+    b->await("voting 1");
     a.await("peers 2");
     a.type("join " + id_b);
     a.await("voting 2");

@@ -44,6 +44,7 @@ TEST_CASE("node: two processes agree on an operation learnt by anti entropy", "[
   b.await("peers 2");
   a.await("peers 2");
   b.type("trust " + id_a);
+  b.await("voting 1");
   a.type("join " + id_b);
   a.await("voting 2");
   b.await("voting 1");

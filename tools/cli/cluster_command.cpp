@@ -131,6 +131,9 @@ int run_cluster_init(const cluster_options& options) {
   auto certified = cluster::make_cluster(options.folder, nodes, numbered);
   for (const auto& name : options.names)
     certified = certified.and_then([&] { return cluster::certify_worker(options.folder, name); });
+  if (!options.group_changes.empty())
+    certified =
+      certified.and_then([&] { return cluster::found_group(options.folder, options.group_changes); });
   const auto made = certified.and_then([&] { return cluster::read_cluster_file(options.folder); });
   if (!made)
     return cluster_failed(made.error().text);

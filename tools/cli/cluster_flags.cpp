@@ -49,6 +49,11 @@ void add_init_flags(const cluster_command& init) {
                  "how many whole nodes the cluster runs; default: 4, or none if the program has kinds")
     ->type_name("N")
     ->check(CLI::Range(std::size_t{0}, std::size_t{10'000}));
+  init.first
+    ->add_option("--group-changes", init.second->group_changes,
+                 "let the whole nodes found a voting group with this rule for changes")
+    ->type_name("RULE")
+    ->check(CLI::IsMember({"open", "approved"}));
   add_workers(init, "how many workers get a certificate");
   init.first
     ->add_option("--name", init.second->names, "make a certificate for a worker with this name; repeatable")

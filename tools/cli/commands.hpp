@@ -139,6 +139,7 @@ struct cluster_options {
   /// For so many seconds after SIGTERM, a worker whose /readyz is being asked still takes calls. The default
   /// is longer than HAProxy needs with its defaults, and shorter than Docker waits.
   unsigned stop_delay = 7;
+  std::string group_changes = {}; ///< If it is not empty, the whole nodes found a group with this rule.
 };
 int run_cluster_adopt(const cluster_options& options);
 int run_cluster_upgrade(const cluster_options& options);

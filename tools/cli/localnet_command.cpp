@@ -5,6 +5,7 @@
 #include "actors/store/key_file.hpp"
 #include "actors/store/text_file.hpp"
 #include "messages/codec/peer_id_text.hpp"
+#include "node/cluster/cluster_file.hpp"
 #include "tools/cli/commands.hpp"
 #include "tools/process/background.hpp"
 
@@ -117,7 +118,7 @@ expected<void, explained> start_node(const localnet_options& options_of, std::ve
   if (options_of.group_changes.empty())
     command.insert(command.end(), {"--type", "none"});
   else
-    command.insert(command.end(), {"--group-changes", options_of.group_changes});
+    command.insert(command.end(), {"--config", (folder / "group.toml").string()});
   if (!peer.empty())
     command.insert(command.end(), {"--peer", peer});
   process_options options;
@@ -138,32 +139,23 @@ expected<void, explained> start_node(const localnet_options& options_of, std::ve
   return write_list(options_of, all);
 }
 
-/// Makes the keys, so that the list of members is known before any node runs.
-expected<void, explained> prepare(const fs::path& folder) {
-  std::ofstream list{folder / "members"};
+/// Makes the keys, so that the list of members and the founders are known before any node runs.
+expected<void, explained> prepare(const fs::path& folder, const std::string& group_changes) {
+  std::string members;
+  std::vector<peer_id> founders;
   for (std::size_t i = 0; i < local_nodes; ++i) {
     const auto key = key_pair::generate();
     if (const auto written = store::write_key_file(folder / fmt::format("node{}.key", i + 1), key); !written)
       return written;
+    founders.push_back(key.id());
     if (i < local_members)
-      list << to_base58(key.id()) << '\n';
+      members += to_base58(key.id()) + '\n';
   }
-  list.close();
-  return list ? expected<void, explained>{}
-              : unexpected(explained{(folder / "members").string() + " cannot be written"});
-}
-
-expected<void, explained> found_group(const std::vector<local_node>& all) {
-  const auto* const token = std::getenv("TROUPE_NODE_API_TOKEN"); // the nodes have inherited it
-  const auto* const ca_file = std::getenv(ca_file_variable);
-  for (const auto& one : all)
-    for (const auto& founder : all)
-      if (const auto done =
-            ask_node({.api = one.api, .token = token ? token : "", .ca_file = ca_file ? ca_file : ""}, "POST",
-                     "/agreement/trust/" + founder.peer);
-          !done)
-        return unexpected(explained{one.name + " cannot found the group: " + done.error().text});
-  return {};
+  return cluster::replace_file(folder / "members", members).and_then([&] {
+    return group_changes.empty() ? expected<void, explained>{}
+                                 : cluster::replace_file(folder / "group.toml",
+                                                         cluster::founding_settings(group_changes, founders));
+  });
 }
 
 void print(const std::vector<local_node>& all, bool as_json) {
@@ -198,13 +190,11 @@ int run_localnet_up(const localnet_options& options) {
   std::vector<local_node> all;
   auto ready = write_list(options, all); // so that `down` knows the folder
   if (ready)
-    ready = prepare(folder);
+    ready = prepare(folder, options.group_changes);
   for (std::size_t i = 0; ready && i < local_nodes; ++i) {
     all.push_back({fmt::format("node{}", i + 1), {}, {}, {}, {}, i < local_members});
     ready = start_node(options, all);
   }
-  if (ready && !options.group_changes.empty())
-    ready = found_group(all);
   if (!ready) {
     for (const auto& one : all)
       end_process(one.process, local_stop_limit);
@@ -240,10 +230,11 @@ int run_localnet_down(const localnet_options& options) {
   std::error_code ignored;
   for (const auto& one : *all) {
     fs::remove_all(folder / one.name, ignored);
-    for (const auto* ending : {".key", ".log"})
+    for (const auto* ending : {".key", ".key.member", ".log"})
       fs::remove(folder / (one.name + ending), ignored);
   }
   fs::remove(folder / "members", ignored);
+  fs::remove(folder / "group.toml", ignored);
   fs::remove(list_of(options), ignored);
   fs::remove(folder, ignored); // unless something else is in it
   if (options.json)

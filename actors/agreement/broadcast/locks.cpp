@@ -2,6 +2,7 @@
 #include "actors/agreement/broadcast/locks.hpp"
 
 #include "actors/agreement/broadcast/instance.hpp"
+#include "actors/agreement/broadcast/succession.hpp"
 
 namespace troupe::brb {
 
@@ -19,9 +20,12 @@ void locks::on_request(const peer_id& from, const send_ptr& what) {
   const auto& header = what->header;
   if (!check_group(from, header.group))
     return;
-  if (from != header.source)
-    return out_.refuse(from, brb_errc::packet_source_is_not_dot);
-  const auto& source = memory_.of(from);
+  // A new key finishes the slots of the old one (settlement.hpp).
+  if (from != header.source && from != view_.latest_key(header.source))
+    return out_.refuse(from, view_.is_member(from) && !view_.is_member(header.source)
+                               ? brb_errc::source_is_not_voting_member
+                               : brb_errc::packet_source_is_not_dot);
+  const auto& source = memory_.of(header.source);
   if (const auto agreed = source.certificate_of(header.sequence)) {
     if (agreed->header != header)
       return refuse_second_header({agreed->header, agreed->header_seal}, *what);
@@ -30,10 +34,10 @@ void locks::on_request(const peer_id& from, const send_ptr& what) {
   if (header.sequence <= source.delivered() || header.sequence > source.delivered() + window_size)
     return out_.refuse(from, brb_errc::msg_dot_not_the_next_dot);
 
-  if (const auto held = request_for(from, header.sequence); held && held->header != header)
+  if (const auto held = request_for(header.source, header.sequence); held && held->header != header)
     return refuse_second_header({held->header, held->seal}, *what);
   auto* known = find(header);
-  if (const auto wrong = check_request(*what, known)) {
+  if (const auto wrong = check_request(from, *what, known)) {
     if (!view_.members_of(what->gen))
       out_.push(behind{from});
     return out_.refuse(from, *wrong);
@@ -44,10 +48,11 @@ void locks::on_request(const peer_id& from, const send_ptr& what) {
     open_slot(what);
 }
 
-std::optional<brb_errc> locks::check_request(const send_message& what, const slot* known) const {
+std::optional<brb_errc> locks::check_request(const peer_id& from, const send_message& what,
+                                             const slot* known) const {
   if (!view_.members_of(what.gen))
     return brb_errc::message_from_different_generation;
-  if (!view_.is_member(what.header.source, what.gen))
+  if (!view_.is_member(from, what.gen))
     return brb_errc::source_is_not_voting_member;
   if (view_.has_lost_promises)
     return brb_errc::promises_lost;
@@ -115,16 +120,21 @@ void locks::send_echoes(slot& open) {
   const auto& header = open.request->header;
   if (open.at != stage::locked || !imports_.allows(header) || !view_.is_member(self_) || view_.has_lost_promises)
     return;
+  const auto collector = view_.latest_key(header.source);
+  if (collector == self_ || may_be_superseded(header.source, memory_, imports_))
+    return;
   for (auto& [gen, one] : open.echoes)
     if (one.seal && std::exchange(one.owed, false))
-      journal_.send_when_synced(header.source, echo_message{gen, header, *one.seal});
+      journal_.send_when_synced(collector, echo_message{gen, header, *one.seal});
 }
 
 // ---- the lock
 
 // The data type judges an operation by those before it, so the slots of a source are locked in order.
 void locks::lock_in_order(const peer_id& source) {
-  if (imports_.is_needed(source))
+  if (imports_.is_needed(source) || !has_settled_before(source, memory_, imports_) ||
+      may_be_superseded(source, memory_, imports_) ||
+      (memory_.has_settled && view_.latest_key(source) == self_))
     return;
   for (auto sequence = memory_.of(source).delivered() + 1;; ++sequence) {
     const auto found = slots_.find({source, sequence});
@@ -192,6 +202,14 @@ send_ptr locks::request_for(const peer_id& source, std::uint64_t sequence) const
     return found->second.request;
   const auto& own = memory_.of(source).locks;
   return own.contains(sequence) ? own.at(sequence) : nullptr;
+}
+
+std::vector<sealed_header> locks::unlocked(const peer_id& source) const {
+  std::vector<sealed_header> all;
+  for (auto at = slots_.lower_bound({source, 0}); at != slots_.end() && at->first.first == source; ++at)
+    if (const auto& open = at->second; open.at == stage::verified)
+      all.push_back({open.request->header, open.request->seal});
+  return all;
 }
 
 bool locks::is_verified(const operation_header& header, generation gen, const signature_check& check) const {

@@ -21,6 +21,8 @@ public:
   /// The request that we hold for a slot that is not delivered, or null. Its signature is not always
   /// verified.
   send_ptr request_for(const peer_id& source, std::uint64_t sequence) const;
+  /// The headers that the source has signed, and that wait for earlier slots before they are locked.
+  std::vector<sealed_header> unlocked(const peer_id& source) const;
   /// Whether we know this signature for the header to be valid: it is our own echo, or the source's.
   bool is_verified(const operation_header& header, generation gen, const signature_check& check) const;
 
@@ -37,7 +39,8 @@ private:
   };
   using slot_key = std::pair<peer_id, std::uint64_t>; ///< source and sequence number
 
-  std::optional<brb_errc> check_request(const send_message& what, const slot* known) const;
+  std::optional<brb_errc> check_request(const peer_id& from, const send_message& what,
+                                        const slot* known) const;
   generation oldest_generation(const peer_id& source) const;
   void open_slot(const send_ptr& what);
   void sign_echo(slot& open, generation gen);

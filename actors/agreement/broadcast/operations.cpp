@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/agreement/broadcast/operations.hpp"
 
+#include "actors/agreement/group/approval_rules.hpp"
+
 namespace troupe::brb {
 
 operations::operations(const replica_part& shared, ledger& values)
@@ -138,6 +140,11 @@ std::optional<brb_errc> operations::why_not_now() const {
     return brb_errc::checkpoint_damaged;
   if (!view_.group)
     return brb_errc::no_group;
+  // An operation that begins this late might be left to the new key, which may not have its payload.
+  if (view_.is_replaced(self_) || std::ranges::any_of(view_.requests, [this](const auto& asked) {
+        return asked.first.replaces == self_ && membership::approvals_missing(asked.first, view_) == 0;
+      }))
+    return brb_errc::key_replaced;
   if (!view_.is_member(self_))
     return brb_errc::source_is_not_voting_member;
   if (journal_.is_failing())
@@ -153,11 +160,23 @@ duration operations::wait_for_more() const {
   return last_cut_ + pacer_.interval(view_.voters().size()) - out_.now();
 }
 
+/// A new key first takes over what the old one had, such as its account.
+void operations::take_over() {
+  if (!memory_.has_settled || !knows_last_slot() || last_sequence() > 0 || why_not_now() ||
+      std::exchange(has_taken_over_, true))
+    return;
+  if (auto first = ledger_.first_command())
+    queue_.push_front({std::make_shared<request>(
+                         request{{}, {*std::move(first)}, answer_when::promised, out_.now(), {}, {""}, 1}),
+                       0});
+}
+
 void operations::flush() {
+  take_over();
   while (!queue_.empty()) {
     if (const auto wrong = why_not_now()) {
       refuse_waiting(*wrong, out_.now());
-    } else if (!knows_last_slot()) {
+    } else if (!knows_last_slot() || awaits_settlement()) {
       break;
     } else if (slots_.size() >= pipeline_max) {
       refuse_waiting(brb_errc::source_already_has_pending_msg, out_.now() - command_patience);
@@ -298,8 +317,8 @@ void operations::on_members_changed() {
   if (open_operations > 0 && shared_view_->is_member(self_) && !view_.is_member(self_))
     out_.log(warn,
              "[BRB] this node has left the group before all its operations were delivered. Those that the "
-             "others have not signed yet ({} at most) only happen if it joins again",
-             open_operations);
+             "others have not signed yet ({} at most) only happen if {}",
+             open_operations, view_.is_replaced(self_) ? "its new key can fetch them" : "it joins again");
   shared_view_ = std::make_shared<const membership::view>(view_);
   for (const auto& [sequence, open] : slots_)
     if (open.started)

@@ -84,6 +84,7 @@ private:
   void expire_ids();
   std::optional<brb_errc> why_not_now() const;
   duration wait_for_more() const;
+  void take_over();
   void cut_batch();
   void start_when_synced(std::uint64_t sequence);
   void finish(const command_ref& which, std::string_view outcome);
@@ -98,6 +99,7 @@ private:
   std::map<std::uint64_t, slot> slots_; ///< not delivered yet; pipeline_max
   batch_pacer pacer_;
   time_point last_cut_{};
+  bool has_taken_over_ = false;
   bool overflowed_ = false;          ///< the last batch had no room for the bytes of all commands
   membership::view_ptr shared_view_; ///< a copy for instances, which run on other threads
   duration resend_after_;

@@ -188,6 +188,7 @@ void checkpoints::install_if_reached() {
   if (state.id != proof->what.state)
     return log_divergence(self_);
   saving_ = true;
+  keep_history(proof->what.delivered);
   journal_.save({proof, state.content}, [this](bool stored) {
     saving_ = false;
     if (stored)

@@ -118,6 +118,7 @@ recover(const store::opened_promises& log, store::record_store& records, const k
       memory->members.freeze((*proof)->what.group);
   }
   memory->ids.load(records);
+  memory->history.load(records);
   if (!remember_all(decoded->promises, *memory) && decoded->has_gaps)
     return unexpected(
       explained{"a promise of the promise log is damaged: it said that an operation was delivered, and "

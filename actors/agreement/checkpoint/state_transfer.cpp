@@ -30,7 +30,7 @@ void state_transfer::warn_if_lost() {
 }
 
 void state_transfer::on_request(const peer_id& from, const state_request& what) {
-  if (!view_.is_invited(from))
+  if (!may_read(from))
     return out_.refuse(from, brb_errc::not_invited);
   requests_[from] = what;
   if (!serve_.running())
@@ -42,7 +42,7 @@ void state_transfer::send_part(const peer_id& member, const state_request& what)
     return one.proof && what.checkpoint == checkpoint_digest(options_.network, one.proof->what);
   };
   const auto served = is_wanted(memory_.checkpoint) ? memory_.checkpoint : served_[member];
-  if (view_.is_member(member))
+  if (view_.is_member(member) || options_.readers.contains(member))
     served_[member] = served;
   release_.start(part_tries_max * part_timeout);
   if (!is_wanted(served) || what.offset >= served.state->size())
@@ -111,6 +111,7 @@ void state_transfer::finish() {
   auto done = *std::exchange(download_, std::nullopt);
   timeout_.stop();
   const auto state = std::make_shared<const bytes>(std::move(done.state));
+  keep_history(done.proof->what.delivered);
   journal_.save({done.proof, state}, [this, size = state->size()](bool stored) {
     busy_ = false;
     if (stored)

@@ -1,7 +1,21 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/agreement/group/approval_rules.hpp"
 
+#include "messages/codec/peer_id_text.hpp"
+
 namespace troupe::membership {
+namespace {
+
+/// A new key gets an account. So unless the old key agrees, all other members must.
+std::size_t needed_for(const std::vector<approval>& given, const view& now) {
+  const auto members = now.voters().size();
+  const auto& old = given.front().change.replaces;
+  if (old.empty() || std::ranges::count(given, old, &approval::member) > 0)
+    return approvals_needed(members);
+  return now.is_member(old) ? members - 1 : members;
+}
+
+} // namespace
 
 bool counts_now(const approval& given, const view& now) {
   const auto next = now.gen.next();
@@ -27,7 +41,7 @@ std::vector<approval> sufficient_approvals(const std::vector<approval>& given, c
     if (one.change == reconfig{change_kind::leave, one.member})
       return {one};
     counted.push_back(one);
-    if (counted.size() >= approvals_needed(now.voters().size()))
+    if (counted.size() >= needed_for(counted, now))
       return counted;
   }
   return {};
@@ -37,7 +51,13 @@ std::size_t approvals_missing(const reconfig& change, const view& now) {
   const auto asked = now.requests.find(change);
   if (asked == now.requests.end() || !sufficient_approvals(asked->second, now).empty())
     return 0;
-  return approvals_needed(now.voters().size()) - asked->second.size();
+  return needed_for(asked->second, now) - asked->second.size();
+}
+
+std::string command_for(const reconfig& change) {
+  if (!change.replaces.empty())
+    return "replace " + to_base58(change.replaces) + " " + to_base58(change.who);
+  return (change.kind == change_kind::join ? "join " : "leave ") + to_base58(change.who);
 }
 
 std::optional<reconfig> prevoted_in(const signed_vote& vote, const view& now) {

@@ -4,7 +4,6 @@
 #include "actors/agreement/group/approval_rules.hpp"
 #include "actors/agreement/group/quorum_warning.hpp"
 #include "actors/agreement/group/vote_rules.hpp"
-#include "messages/codec/peer_id_text.hpp"
 
 namespace troupe::membership {
 
@@ -14,7 +13,7 @@ approvals::approvals(const replica_part& shared, consents& joiners, voting& vote
     repeat_timer_(out_, [this] { repeat(std::min(2 * repeat_after_, options_.resend_max)); }) {}
 
 bool approvals::is_open(const approval& given) const {
-  return counts_now(given, view_) &&
+  return counts_now(given, view_) && !view_.is_replaced(given.change.replaces) &&
          view_.is_member(given.change.who) == (given.change.kind == change_kind::leave);
 }
 
@@ -28,7 +27,7 @@ std::vector<approval> approvals::own_open() const {
 
 void approvals::approve_if_listed(const reconfig& change) {
   if (approving_in_advance_.contains(change) || !options_.approved_in_advance.contains(change) ||
-      agreement::vote_warning(view_.voters(), reachable_, change.who, change.kind == change_kind::join))
+      agreement::vote_warning(view_.voters(), reachable_, change))
     return;
   // An entry of a list counts once. Otherwise, one that the operator has forgotten would let a faulty member
   // undo what the group has decided since.
@@ -127,9 +126,12 @@ void approvals::take(const peer_id& from, const open_approvals& verified) {
   for (const auto& one : verified.all)
     if (is_open(one) && !view_.requests.contains(one.change) && sufficient_approvals({one}, view_).empty() &&
         logged_[from]++ < approvals_max)
-      out_.log(info, "[MBR] {0} asks that {1} {2}s. To approve, type: {2} {3}", short_name(from),
-               short_name(one.change.who), one.change.kind == change_kind::join ? "join" : "leave",
-               to_base58(one.change.who));
+      out_.log(info, "[MBR] {} asks that {} {}. To approve, type: {}", short_name(from),
+               short_name(one.change.who),
+               !one.change.replaces.empty()           ? "replaces " + short_name(one.change.replaces)
+               : one.change.kind == change_kind::join ? "joins"
+                                                      : "leaves",
+               command_for(one.change));
   of_others_[from] = verified;
   advance();
   if (!repeat_timer_.running() && !view_.requests.empty())

@@ -8,7 +8,11 @@ bool is_valid_in(const join_consent& consent, generation gen) {
          consent.last.value() - consent.first.value() < consent_window_max;
 }
 
-consents::consents(const replica_part& shared) : replica_part(shared), timeout_(out_, [this] { expire(); }) {}
+consents::consents(const replica_part& shared)
+  : replica_part(shared), timeout_(out_, [this] { expire(); }), patience_(out_, [this] {
+      for (const auto& [sponsor, what] : std::exchange(early_, {}))
+        answer(sponsor, what);
+    }) {}
 
 std::optional<join_consent> consents::held(const peer_id& joiner) const {
   const auto found = held_.find(joiner);
@@ -33,6 +37,23 @@ void consents::on_request(const peer_id& sponsor, const consent_request& what) {
   if (!view_.group && options_.consents)
     out_.log(info, "[MBR] {} invites this node. To take part, type trust ID for each founder of its group",
              short_name(sponsor));
+  if (!options_.consents || view_.group == what.group || memory_.members.is_frozen() ||
+      early_.size() >= consents_max)
+    return answer(sponsor, what);
+  early_[sponsor] = what;
+  if (!patience_.running())
+    patience_.start(trust_patience);
+}
+
+void consents::on_members_changed() {
+  for (const auto& [sponsor, what] : std::exchange(early_, {}))
+    if (view_.group == what.group)
+      answer(sponsor, what);
+    else
+      early_[sponsor] = what;
+}
+
+void consents::answer(const peer_id& sponsor, const consent_request& what) {
   if (!options_.consents || !is_valid_in({what.first, what.last, {}}, what.first) ||
       view_.group != what.group || view_.has_lost_promises || signing_ >= consents_max) {
     out_.log(info, "[MBR] not consenting to join the group of {}", short_name(sponsor));

@@ -13,6 +13,9 @@ constexpr std::size_t joins_per_joiner_max = 4;  ///< commands that wait for one
 constexpr std::uint64_t consent_window = 16;     ///< generations that we ask a joiner to agree to
 constexpr std::uint64_t consent_window_max = 64; ///< generations that a consent may cover
 constexpr duration consent_timeout = std::chrono::seconds{3};
+/// A script may give `trust` to the joiner and `join` to the sponsor at the same moment. So a joiner that
+/// does not trust the sponsor's group yet waits this long before it refuses.
+constexpr duration trust_patience = std::chrono::seconds{1};
 
 /// Whether the joiner may be proposed for this generation. Does not check the signature.
 bool is_valid_in(const join_consent& consent, generation gen);
@@ -33,6 +36,7 @@ public:
 
   void on_request(const peer_id& sponsor, const consent_request& what);
   void on_answer(const peer_id& joiner, const consent_answer& what);
+  void on_members_changed();
 
 private:
   struct question {
@@ -41,6 +45,7 @@ private:
     bool answered = false; ///< the answer's signature is being verified
   };
 
+  void answer(const peer_id& sponsor, const consent_request& what);
   void finish(const peer_id& joiner, std::optional<membership_errc> wrong);
   void expire();
 
@@ -48,7 +53,9 @@ private:
     {.timeout = consent_timeout, .attempts_max = 1, .open_max = consents_max}};
   std::map<peer_id, join_consent> held_;
   std::size_t signing_ = 0; ///< answers to sponsors
+  std::map<peer_id, consent_request> early_; ///< by sponsor; they wait for `trust`
   brb::timer timeout_;
+  brb::timer patience_;
 };
 
 } // namespace troupe::membership

@@ -8,11 +8,11 @@ namespace troupe::membership {
 namespace {
 
 void apply_all(const std::set<reconfig>& changes, std::set<peer_id>& members) {
-  for (const auto& change : changes)
+  for (const auto& change : changes) {
+    members.erase(change.kind == change_kind::join ? change.replaces : change.who);
     if (change.kind == change_kind::join)
       members.insert(change.who);
-    else
-      members.erase(change.who);
+  }
 }
 
 } // namespace
@@ -57,6 +57,9 @@ void member_history::decide(const signed_vote_ptr& vote) {
   view.gen = vote->gen;
   view.history[vote->gen] = vote;
   view.members.try_emplace(vote->gen);
+  for (const auto& change : vote->changes)
+    if (!change.replaces.empty())
+      view.predecessors.emplace(change.who, change.replaces);
   update_members_from(vote->gen);
 }
 

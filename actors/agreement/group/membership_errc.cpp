@@ -47,6 +47,10 @@ std::string_view name(membership_errc code) {
     return "QuorumAtRisk";
   case membership_errc::promises_lost:
     return "PromisesLost";
+  case membership_errc::key_replaced:
+    return "KeyReplaced";
+  case membership_errc::open_group:
+    return "OpenGroup";
   }
   return "Unknown";
 }

@@ -30,6 +30,8 @@ enum class membership_errc : std::uint8_t {
   invalid_ballot = 22,       ///< no correct voter casts such a ballot under the group's rule
   quorum_at_risk = 23,       ///< too few voters would be reachable after the change
   promises_lost = 24,        ///< this node has lost its data, and signs nothing more
+  key_replaced = 25,         ///< the key has been replaced, and can neither join nor be replaced again
+  open_group = 26,           ///< only a group whose changes need approval replaces keys
 };
 
 std::string_view name(membership_errc code);

@@ -41,10 +41,13 @@ std::optional<std::string> quorum_warning(const std::set<peer_id>& voters, const
 }
 
 std::optional<std::string> vote_warning(const std::set<peer_id>& voters, const std::set<peer_id>& reachable,
-                                        const peer_id& who, bool comes) {
+                                        const membership::reconfig& change) {
+  const auto& who = change.who;
+  const bool comes = change.kind == membership::change_kind::join;
   if (!comes && voters == std::set{who})
     return "it is the last member, so the group would end, and nobody could join it again";
   auto then = voters;
+  then.erase(change.replaces);
   auto reached = reachable;
   reached.insert(who); // A join fails anyway unless the newcomer consents.
   const bool changes = comes ? then.insert(who).second : then.erase(who) > 0;

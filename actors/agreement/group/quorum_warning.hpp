@@ -3,7 +3,7 @@
 // warning. Pure. It also has the lines of the command health.
 #pragma once
 
-#include "messages/types/peer_id.hpp"
+#include "messages/codec/membership_codec.hpp"
 
 #include <optional>
 #include <set>
@@ -11,9 +11,10 @@
 
 namespace troupe::agreement {
 
-inline constexpr const char* lost_promises_text =
-  "the group knows an operation of this node that its data directory lacks, as after a lost disk or a restore "
-  "from a backup. So this node signs nothing more (let the others remove it, and join with a new key)";
+inline constexpr const char* lost_promises_text = "the group knows an operation of this node that its data "
+                                                  "directory lacks, as after a lost disk or a restore "
+                                                  "from a backup. So this node signs nothing more (start a "
+                                                  "node with a new key, and let the others type replace)";
 
 bool has_quorum(const std::set<peer_id>& voters, const std::set<peer_id>& reachable);
 /// Returns a warning if the `reachable` voters are a quorum now, but would not be after `who` becomes a
@@ -23,7 +24,7 @@ std::optional<std::string> quorum_warning(const std::set<peer_id>& voters, const
 /// A join or a leave cannot be undone without a quorum. So it gets a warning whenever the new quorum is not
 /// reachable, and so does the leave of the last member.
 std::optional<std::string> vote_warning(const std::set<peer_id>& voters, const std::set<peer_id>& reachable,
-                                        const peer_id& who, bool comes);
+                                        const membership::reconfig& change);
 /// Names the voters that are not reachable, if there are any. The line begins with "not healthy" if the others
 /// are no quorum.
 std::optional<std::string> absence_line(const std::set<peer_id>& voters, const std::set<peer_id>& reachable);

@@ -29,6 +29,10 @@ struct view {
   std::set<peer_id> founders = {};
   bool has_lost_promises = false; ///< This node then signs nothing more (sync/last_slot.hpp).
   std::set<peer_id> retired = {}; ///< the connected members that have said this of themselves
+  /// Connected members that have sent nothing of this group, as they run with other settings (presence.hpp).
+  std::set<peer_id> silent = {};
+  std::set<peer_id> heard = {}; ///< the connected peers that have told us what they have delivered
+  std::map<peer_id, peer_id> predecessors = {}; ///< the key that each new key has replaced
 
   /// The members of the current generation.
   const std::set<peer_id>& voters() const { return members.at(gen); }
@@ -54,8 +58,19 @@ struct view {
   bool has_accepted(const reconfig& change) const { return is_voted_on(change) || forced.contains(change); }
   /// Whether it may fetch the group's votes and data.
   bool is_invited(const peer_id& who) const {
-    return was_member(who) || is_voted_on({change_kind::join, who});
+    const auto joins = [&](const reconfig& one) { return one.kind == change_kind::join && one.who == who; };
+    return was_member(who) || std::ranges::any_of(in_progress, [&](auto& vote) {
+             return std::ranges::any_of(vote->changes, joins);
+           });
   }
+
+  /// The keys that the owner of this key had before it, the newest first.
+  std::vector<peer_id> earlier_keys(const peer_id& key) const;
+  /// The keys that the owner of this key got after it, the oldest first.
+  std::vector<peer_id> later_keys(const peer_id& key) const;
+  /// The key that the owner of this key has now.
+  peer_id latest_key(const peer_id& key) const;
+  bool is_replaced(const peer_id& key) const { return latest_key(key) != key; }
 };
 
 using view_ptr = std::shared_ptr<const view>;

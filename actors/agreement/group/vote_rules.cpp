@@ -66,9 +66,17 @@ bool proves_decision(const signed_vote& vote, const view& now) {
 std::optional<membership_errc> check_change(const reconfig& change, const view& now,
                                             std::size_t members_max) {
   const bool joins = change.kind == change_kind::join;
-  if (joins && now.is_member(change.who))
+  const bool replaces = !change.replaces.empty();
+  if (replaces && !now.needs_approval)
+    return membership_errc::open_group;
+  // Two keys could otherwise spend from one account.
+  if (joins && (now.is_replaced(change.who) || now.is_replaced(change.replaces)))
+    return membership_errc::key_replaced;
+  // A former member may have an account of its own.
+  if (joins &&
+      (replaces ? now.was_member(change.who) || change.who == change.replaces : now.is_member(change.who)))
     return membership_errc::join_request_for_existing_member;
-  if (joins && now.voters().size() >= members_max)
+  if (joins && !now.is_member(change.replaces) && now.voters().size() >= members_max)
     return membership_errc::members_at_capacity;
   if (!joins && !now.is_member(change.who))
     return membership_errc::leave_request_for_non_member;
@@ -83,6 +91,8 @@ std::optional<membership_errc> check_sponsor(const peer_id& self, const reconfig
     return membership_errc::promises_lost;
   if (now.voters().empty())
     return membership_errc::no_members;
+  if (const auto& old = change.replaces; !old.empty() && !now.was_member(old) && !now.founders.contains(old))
+    return membership_errc::leave_request_for_non_member;
   if (const auto wrong = check_change(change, now, members_max))
     return wrong;
   return now.is_member(self) ? std::nullopt : std::optional{membership_errc::non_member};

@@ -65,6 +65,8 @@ voting::voting(const replica_part& shared, consents& joiners)
 std::optional<membership_errc> voting::force(const reconfig& change) {
   if (!change.who.ed25519_key())
     return membership_errc::not_an_actor;
+  if (change.kind == change_kind::join && view_.is_replaced(change.who))
+    return membership_errc::key_replaced;
   if (journal_.is_full() || !memory_.members.may_force(change))
     return membership_errc::overloaded;
   out_.log(info, "[BRB] {} is forcing {} to {}", short_name(self_), short_name(change.who),
@@ -275,6 +277,8 @@ void voting::decide(const signed_vote_ptr& vote) {
     consents_.forget(change.who);
     out_.log(info, "[MBR] {} has {} the group", change.who == self_ ? "this node" : short_name(change.who),
              change.kind == change_kind::join ? "joined" : "left");
+    if (!change.replaces.empty())
+      out_.log(info, "[MBR] {} has replaced {}", short_name(change.who), short_name(change.replaces));
   }
   if (told_decision_.size() > forced_max)
     told_decision_.clear();

@@ -6,8 +6,8 @@
 namespace troupe::brb {
 
 last_slot::last_slot(const replica_part& shared, const lock_import& imports,
-                     const std::set<peer_id>& reachable)
-  : replica_part(shared), imports_(imports), reachable_(reachable),
+                     const std::set<peer_id>& connected)
+  : replica_part(shared), imports_(imports), connected_(connected),
     again_(out_, [this] { ask_all(std::min(2 * again_after_, import_again_max)); }) {
   if (view_.has_lost_promises)
     out_.log(error, "[BRB] {}", agreement::lost_promises_text);
@@ -41,7 +41,7 @@ void last_slot::ask_all(duration again_after) {
 }
 
 void last_slot::ask(const peer_id& peer) {
-  if (peer == self_ || !view_.is_member(peer) || !reachable_.contains(peer))
+  if (peer == self_ || !view_.is_member(peer) || !connected_.contains(peer))
     return;
   if (view_.has_lost_promises && view_.is_member(self_))
     out_.send(peer, lock_query{*view_.group, self_, retired_notice});

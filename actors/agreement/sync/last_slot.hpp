@@ -9,14 +9,15 @@
 
 namespace troupe::brb {
 
-/// The generation in a lock_query that asks for the sender's own last slot. Nobody joins in this one.
+/// The generation in a lock_query that asks for the last slot of the sender, or of its old key.
+/// Nobody joins in this one.
 constexpr generation own_slots_query{};
 /// The generation in a lock_query by which the sender says that it signs nothing more.
 constexpr generation retired_notice{UINT64_MAX};
 
 class last_slot : replica_part {
 public:
-  last_slot(const replica_part& shared, const lock_import& imports, const std::set<peer_id>& reachable);
+  last_slot(const replica_part& shared, const lock_import& imports, const std::set<peer_id>& connected);
 
   void on_members_changed();
   /// Asks this member, if we still need its answer. If we sign nothing more, it tells the member that.
@@ -33,7 +34,7 @@ private:
   bool names_unknown_slot(const lock_answer& what) const;
 
   const lock_import& imports_;
-  const std::set<peer_id>& reachable_;
+  const std::set<peer_id>& connected_;
   std::optional<group_id> asked_in_; ///< `trust` may change the group id
   std::set<peer_id> answered_;
   std::set<peer_id> verifying_;

@@ -27,7 +27,7 @@ void lock_export::on_progress(const peer_id& source) {
   const auto& known = memory_.sources[source];
   for (auto& [member, one] : asking->second) {
     // We cannot answer before we have the locks and deliveries of the members before us.
-    const bool asks_for_itself = member == source && one.waits_for == own_slots_query;
+    const bool asks_for_itself = member == view_.latest_key(source) && one.waits_for == own_slots_query;
     if (!one.waits_for ||
         (asks_for_itself ? imports_.is_needed(source) : !imports_.knew_enough_before(source, *one.waits_for)) ||
         (known.imported && known.delivered() < known.imported->delivered))
@@ -35,7 +35,18 @@ void lock_export::on_progress(const peer_id& source) {
     const auto gen = *std::exchange(one.waits_for, std::nullopt);
     if (gen > known.answered)
       journal_.write(answered_promise{{*view_.group, source, gen}});
-    journal_.send_when_synced(member, std::make_shared<const lock_answer>(own_locks(source, asks_for_itself ? view_.gen : gen)));
+    if (asks_for_itself && member != source)
+      for (const auto& [sequence, lock] : known.locks)
+        journal_.send_when_synced(member, lock);
+    auto answer = own_locks(source, gen);
+    if (asks_for_itself && member == source) {
+      answer.gen = view_.gen;
+      // A second header for one of these slots would be evidence against the source, too.
+      for (const auto& waiting : locks_.unlocked(source))
+        if (waiting.header.sequence > answer.delivered)
+          add_lock(answer.locks, waiting);
+    }
+    journal_.send_when_synced(member, std::make_shared<const lock_answer>(std::move(answer)));
   }
   std::erase_if(asking->second, [this](const auto& one) {
     return !view_.is_member(one.first) || (!one.second.waits_for && out_.now() >= one.second.next_query);

@@ -24,7 +24,7 @@ void page_server::on_request(const peer_id& from, const anti_entropy_request& wh
   if (!view_.group || (what.group != group_id{} && what.group != view_.group))
     return out_.push(refusal{from, view_.group ? brb_errc::foreign_group : brb_errc::no_group, {}, debug});
   log_handling(from);
-  if (!view_.is_invited(from))
+  if (!may_read(from))
     return out_.refuse(from, brb_errc::not_invited);
   if (askers_.size() >= askers_max && !askers_.contains(from))
     return out_.refuse(from, brb_errc::overloaded);

@@ -6,6 +6,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <utility>
+
 namespace troupe::accounts {
 namespace {
 
@@ -21,6 +24,21 @@ std::optional<replica::totals> read_totals(unpacker& from) {
     totals[payee] = from.u64();
   }
   return totals;
+}
+
+/// A state without inheritances lacks even their number.
+std::optional<std::map<peer_id, inheritance>> read_inherited(unpacker& from) {
+  std::map<peer_id, inheritance> all;
+  if (from.done())
+    return all;
+  for (auto left = from.u32(); left > 0; --left) {
+    const auto heir = from.id();
+    const inheritance what{from.id(), from.u64()};
+    if (heir.empty() || what.from.empty() || (!all.empty() && all.rbegin()->first >= heir))
+      return std::nullopt;
+    all[heir] = what;
+  }
+  return all.empty() ? std::nullopt : std::optional{std::move(all)};
 }
 
 } // namespace
@@ -55,6 +73,8 @@ std::string_view name(accounts_errc code) {
     return "WrongOpeningBalance";
   case accounts_errc::no_opening_balance:
     return "NoOpeningBalance";
+  case accounts_errc::nobody_can_spend:
+    return "NobodyCanSpend";
   }
   return "Unknown";
 }
@@ -65,8 +85,31 @@ account replica::at(const peer_id& owner) const {
 }
 
 std::optional<wide> replica::balance(const peer_id& owner) const {
-  const auto of = at(owner);
+  const auto key = latest_key(owner);
+  auto of = at(key);
+  for (const auto& earlier : inherited_by(key))
+    of.balance += at(earlier.from).balance;
   return of.open ? std::optional{of.balance} : std::nullopt;
+}
+
+// A quorum lets no circle of keys pass. The limits of both loops hold for any state.
+std::vector<inheritance> replica::inherited_by(const peer_id& owner) const {
+  std::vector<inheritance> all;
+  for (auto link = inherited_.find(owner); link != inherited_.end() && all.size() < inherited_.size();
+       link = inherited_.find(link->second.from))
+    all.push_back(link->second);
+  return all;
+}
+
+peer_id replica::latest_key(const peer_id& owner) const {
+  auto key = owner;
+  for (std::size_t steps = 0; steps < inherited_.size(); ++steps) {
+    const auto link = std::ranges::find(inherited_, key, [](const auto& one) { return one.second.from; });
+    if (link == inherited_.end())
+      break;
+    key = link->first;
+  }
+  return key;
 }
 
 const replica::totals& replica::paid_by(const peer_id& payer) const {
@@ -98,6 +141,11 @@ void replica::apply(const peer_id& source, byte_view operation) {
     own.balance += op->amount;
     return;
   }
+  if (op->what == action::inherit) {
+    if (!std::exchange(accounts_[source].open, true))
+      inherited_[source] = {op->to, op->counter - 1};
+    return;
+  }
   const auto from = accounts_.find(source);
   if (from == accounts_.end() || !from->second.open || op->counter != from->second.transfers + 1)
     return;
@@ -112,11 +160,23 @@ void replica::apply(const peer_id& source, byte_view operation) {
   accounts_[op->to].balance += moved;
 }
 
+command replica::command_of(byte_view encoded) const {
+  const auto op = decode(encoded);
+  if (!op)
+    return data_type::command_of(encoded);
+  const auto amount = std::to_string(op->amount);
+  if (op->what == action::open)
+    return {"open", {amount}};
+  if (op->what == action::inherit)
+    return {"inherit", {to_base58(op->to)}};
+  return {op->what == action::pay ? "pay" : "transfer", {to_base58(op->to), amount}};
+}
+
 std::string replica::read() const {
   std::string text;
   for (const auto& [owner, of] : accounts_)
-    if (of.open)
-      text += fmt::format("{}{}: {}", text.empty() ? "" : ", ", short_name(owner), of.balance);
+    if (of.open && latest_key(owner) == owner)
+      text += fmt::format("{}{}: {}", text.empty() ? "" : ", ", short_name(owner), *balance(owner));
   return "{" + text + "}";
 }
 
@@ -151,6 +211,10 @@ bytes replica::save() const {
     for (const auto& [payee, total] : paid_by(owner))
       to.id(payee).u64(total);
   }
+  if (!inherited_.empty())
+    to.u32(static_cast<std::uint32_t>(inherited_.size()));
+  for (const auto& [heir, what] : inherited_)
+    to.id(heir).id(what.from).u64(what.transfers);
   return to.take();
 }
 
@@ -178,8 +242,10 @@ bool replica::load(byte_view saved) {
     if (!payees->empty())
       paid[owner] = *std::move(payees);
   }
-  if (!from.done())
+  auto inherited = read_inherited(from);
+  if (!inherited || !from.done())
     return false;
+  inherited_ = *std::move(inherited);
   accounts_ = std::move(read);
   paid_ = std::move(paid);
   return true;

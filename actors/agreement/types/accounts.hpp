@@ -37,6 +37,7 @@ enum class accounts_errc : std::uint8_t {
   account_does_not_exist = 12,   ///< the account whose balance was requested
   wrong_opening_balance = 13,    ///< not that of the group
   no_opening_balance = 14,       ///< the group has set none, so it has no `pay`
+  nobody_can_spend = 15,         ///< the payee's key is no member, or signs nothing more
 };
 /// The names of the original, as the console prints them.
 std::string_view name(accounts_errc code);
@@ -47,6 +48,12 @@ struct account {
   /// incoming ones are not known yet.
   wide balance = 0;
   std::uint64_t transfers = 0; ///< number of the owner's last transfer
+};
+
+/// The old key whose account a new key has taken over.
+struct inheritance {
+  peer_id from;
+  std::uint64_t transfers = 0; ///< all that the old key has made
 };
 
 /// Commands: `open BALANCE`, `transfer PEER_ID AMOUNT`, `pay PEER_ID TOTAL`.
@@ -64,11 +71,14 @@ public:
   /// Answers `balance PEER_ID` with that balance, e.g. "95".
   /// Answers `payments PEER_ID` with three words for each total from or to it: payer, payee and total.
   expected<std::string, std::string> answer(const command& question) const override;
+  command command_of(byte_view encoded) const override;
   bytes save() const override;
   bool load(byte_view saved) override;
 
-  /// Returns nothing if the account is not open.
+  /// Returns nothing if the account is not open. All keys of one member give the same answer.
   std::optional<wide> balance(const peer_id& owner) const;
+  /// What this key has inherited, what that old key has inherited, and so on.
+  std::vector<inheritance> inherited_by(const peer_id& owner) const;
   account at(const peer_id& owner) const;
   std::size_t size() const { return accounts_.size(); }
   /// 0: any balance is accepted, and `pay` is not.
@@ -76,11 +86,14 @@ public:
   const totals& paid_by(const peer_id& payer) const;
 
 private:
+  peer_id latest_key(const peer_id& owner) const;
   std::string payments_of(const peer_id& owner) const;
 
   std::uint64_t opening_balance_ = 0;
   std::map<peer_id, totals> paid_; // by payer
   std::map<peer_id, account> accounts_;
+  /// By new key. No money moves: an account is the sum of its keys, whatever the order of their operations.
+  std::map<peer_id, inheritance> inherited_;
 };
 
 } // namespace troupe::accounts

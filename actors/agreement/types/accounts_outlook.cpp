@@ -3,6 +3,7 @@
 
 #include "messages/codec/peer_id_text.hpp"
 
+#include <algorithm>
 #include <charconv>
 
 namespace troupe::accounts {
@@ -32,11 +33,34 @@ wide owner_outlook::funds() const {
   auto left = own.balance;
   if (!own.open)
     left += opening_.value_or(0);
+  for (const auto& earlier : inherited())
+    left += of_.at(earlier.from).balance;
   left -= underway_sum_;
   for (auto applied = underway_.begin(); applied != underway_.end() && applied->counter <= own.transfers;
        ++applied)
     left += applied->amount;
   return left;
+}
+
+std::vector<inheritance> owner_outlook::inherited() const {
+  if (!inheriting_)
+    return of_.inherited_by(owner_);
+  auto all = of_.inherited_by(inheriting_->from);
+  all.push_back(*inheriting_);
+  return all;
+}
+
+/// A key may be replaced before it has opened or inherited anything.
+std::optional<peer_id> owner_outlook::account_to_inherit() const {
+  if (keys_ != nullptr)
+    for (const auto& key : keys_->earlier_keys(owner_))
+      if (of_.at(key).open)
+        return key;
+  return std::nullopt;
+}
+
+std::optional<command> owner_outlook::first_command() const {
+  return !open() && account_to_inherit() ? std::optional{command{"inherit"}} : std::nullopt;
 }
 
 std::uint64_t owner_outlook::moved_by(const operation& op) const {
@@ -65,8 +89,17 @@ void owner_outlook::forget_applied() {
 std::optional<accounts_errc> owner_outlook::judge(const operation& op, std::size_t most_accounts) const {
   if (op.owner != owner_)
     return accounts_errc::not_initiated_by_account_owner;
-  if (op.what == action::open) {
+  if (op.what == action::inherit) {
     if (open())
+      return accounts_errc::owner_already_has_an_account;
+    if (op.to != account_to_inherit())
+      return accounts_errc::from_account_does_not_exist;
+    if (op.counter != of_.at(op.to).transfers + 1)
+      return accounts_errc::transfer_not_next;
+    return std::nullopt;
+  }
+  if (op.what == action::open) {
+    if (open() || account_to_inherit())
       return accounts_errc::owner_already_has_an_account;
     if (of_.opening_balance() > 0 && op.amount != of_.opening_balance())
       return accounts_errc::wrong_opening_balance;
@@ -80,6 +113,11 @@ std::optional<accounts_errc> owner_outlook::judge(const operation& op, std::size
     return accounts_errc::from_account_does_not_exist;
   if (op.to != owner_ && !of_.at(op.to).open)
     return accounts_errc::to_account_does_not_exist;
+  // The balance of an old key is too high until its last transfer has arrived here.
+  if (std::ranges::any_of(inherited(), [this](const inheritance& earlier) {
+        return !of_.at(earlier.from).open || of_.at(earlier.from).transfers < earlier.transfers;
+      }))
+    return accounts_errc::from_account_does_not_exist;
   if (funds() < static_cast<wide>(moved_by(op)))
     return accounts_errc::insufficient_funds;
   if (op.counter != last_transfer() + 1)
@@ -93,6 +131,8 @@ std::optional<accounts_errc> owner_outlook::judge(const operation& op, std::size
 
 expected<operation, accounts_errc> owner_outlook::read(const command& what) const {
   operation op{action::open, owner_, 0, {}, 0};
+  if (const auto old = what.action == "inherit" ? account_to_inherit() : std::nullopt)
+    return operation{action::inherit, owner_, of_.at(*old).transfers + 1, *old, 0};
   const bool transfer = what.action == "transfer" || what.action == "pay";
   if (!transfer && what.action != "open")
     return unexpected(accounts_errc::unknown_action);
@@ -118,6 +158,9 @@ expected<bytes, std::string> owner_outlook::prepare(const command& what) const {
   const auto wrong = op ? judge(*op, accounts_max) : std::optional{op.error()};
   if (wrong)
     return unexpected(std::string{name(*wrong)});
+  const bool pays = op->what == action::transfer || op->what == action::pay;
+  if (pays && keys_ != nullptr && !keys_->can_sign(op->to))
+    return unexpected(std::string{name(accounts_errc::nobody_can_spend)});
   return encode(*op);
 }
 
@@ -129,6 +172,10 @@ std::optional<std::string> owner_outlook::admit(byte_view operation) {
     return std::string{name(*wrong)};
   if (op->what == action::open) {
     opening_ = op->amount;
+    return std::nullopt;
+  }
+  if (op->what == action::inherit) {
+    inheriting_ = {op->to, op->counter - 1};
     return std::nullopt;
   }
   underway_.push_back({op->counter, op->to == owner_ ? 0 : moved_by(*op)});

@@ -15,6 +15,8 @@ public:
 
   expected<bytes, std::string> prepare(const command& what) const override;
   std::optional<std::string> admit(byte_view operation) override;
+  void use(const member_keys& keys) override { keys_ = &keys; }
+  std::optional<command> first_command() const override;
 
 private:
   struct spent {
@@ -27,12 +29,16 @@ private:
   void forget_applied();
   std::uint64_t last_transfer() const;
   wide funds() const;
+  std::vector<inheritance> inherited() const;
+  std::optional<peer_id> account_to_inherit() const;
   std::uint64_t moved_by(const operation& op) const;
   bool has_room_for(const peer_id& payee) const;
-  bool open() const { return opening_.has_value() || of_.at(owner_).open; }
+  bool open() const { return opening_.has_value() || inheriting_.has_value() || of_.at(owner_).open; }
 
   const replica& of_;
   peer_id owner_;
+  const member_keys* keys_ = nullptr;     ///< null: no key was replaced, and all can sign
+  std::optional<inheritance> inheriting_; ///< undelivered, or applied since
   /// The balance of an opening that is undelivered or was applied since.
   std::optional<std::uint64_t> opening_;
   std::deque<spent> underway_; ///< counters ascending; those applied since are at the front

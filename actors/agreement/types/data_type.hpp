@@ -4,6 +4,7 @@
 // Embedders implement this interface for their own types, or derive from simple_data_type.
 #pragma once
 
+#include "messages/codec/hex.hpp"
 #include "messages/crypto/sha256.hpp"
 #include "messages/types/bytes.hpp"
 #include "messages/types/expected.hpp"
@@ -23,6 +24,19 @@ struct command {
   std::string id = {}; ///< If it is not empty, a repeat on the same node joins the first operation.
 };
 
+/// What an outlook may ask about the members.
+class member_keys {
+public:
+  /// The keys that this key has replaced, the newest first. All members have the same answer.
+  virtual std::vector<peer_id> earlier_keys(const peer_id& key) const = 0;
+  /// Whether this key, or one that has replaced it, can issue operations. Only prepare() may ask that, as the
+  /// answer differs among members.
+  virtual bool can_sign(const peer_id& key) const = 0;
+
+protected:
+  ~member_keys() = default;
+};
+
 class data_type {
 public:
   /// Judges the next operations of one source, based on the state and on the source's undelivered
@@ -36,6 +50,11 @@ public:
     /// Returns an error name if the operation may not come next. Otherwise the operation counts
     /// as undelivered from now on.
     virtual std::optional<std::string> admit(byte_view operation) = 0;
+
+    /// It is called before the other functions. `keys` outlives the outlook.
+    virtual void use(const member_keys& keys) { static_cast<void>(keys); }
+    /// The command with which a source that has replaced another key begins, if the type needs one.
+    virtual std::optional<command> first_command() const { return std::nullopt; }
   };
 
   virtual ~data_type() = default;
@@ -52,6 +71,9 @@ public:
       return read();
     return unexpected(std::string{"BadArgument"});
   }
+  /// The command that has made an operation, for programs that follow the group.
+  virtual command command_of(byte_view operation) const { return {"operation", {to_hex(operation)}}; }
+
   /// The whole state, for a checkpoint. Equal states give equal bytes.
   virtual bytes save() const = 0;
   /// Replaces the whole state. Returns false, and changes nothing, if the bytes are not from save().

@@ -11,6 +11,15 @@ namespace troupe {
 
 inline constexpr std::string_view default_data_type = "orswot";
 inline constexpr std::string_view approval_suffix = "+approved";
+inline constexpr std::string_view first_value_infix = "+from-";
+
+/// The value that a group begins with in place of an empty one.
+struct first_state {
+  explicit first_state(bytes state);
+
+  bytes saved;      ///< by data_type::save()
+  std::string name; ///< its digest
+};
 
 struct known_data_type {
   std::string_view name;
@@ -21,6 +30,7 @@ struct known_data_type {
   std::uint64_t opening_balance = 0;
   /// Whether a join or leave needs the approval of more than a third of the members.
   bool needs_approval = false;
+  std::shared_ptr<const first_state> begins_with = nullptr; ///< The type must be able to load it.
 
   /// Like `make`, with the rules of the group.
   std::unique_ptr<data_type> first_value() const;

@@ -53,11 +53,27 @@ void ledger::refresh() {
   memory_.value_is_current = true;
 }
 
+std::unique_ptr<data_type::outlook> ledger::look_ahead(const peer_id& source) const {
+  auto made = memory_.value->look_ahead(source);
+  made->use(*this);
+  return made;
+}
+
+std::vector<peer_id> ledger::earlier_keys(const peer_id& key) const {
+  return memory_.members.view.earlier_keys(key);
+}
+
+bool ledger::can_sign(const peer_id& key) const {
+  const auto& now = memory_.members.view;
+  const auto latest = now.latest_key(key);
+  return now.is_member(latest) && !now.retired.contains(latest);
+}
+
 ledger::batch ledger::prepare(std::uint64_t sequence, std::span<const command* const> commands,
                               std::span<const send_ptr> before) {
   auto& [ahead, next] = outlooks_[options_.self];
   if (next != sequence) {
-    ahead = memory_.value->look_ahead(options_.self);
+    ahead = look_ahead(options_.self);
     for (const auto& slot : before)
       admit_all(*ahead, *slot);
   }
@@ -89,7 +105,7 @@ std::optional<std::string> ledger::validate(const send_message& request) {
   const auto& header = request.header;
   auto& [ahead, next] = outlooks_[header.source];
   if (next != header.sequence) {
-    ahead = memory_.value->look_ahead(header.source);
+    ahead = look_ahead(header.source);
     for (const auto& [sequence, slot] : memory_.of(header.source).locks)
       if (sequence < header.sequence)
         admit_all(*ahead, *slot);

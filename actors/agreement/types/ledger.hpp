@@ -14,7 +14,7 @@ std::unique_ptr<data_type> checkpoint_value(const known_data_type& type, const r
 void replay(data_type& value, const delivered_vector& from, const delivered_vector& to,
             const replica_memory& memory);
 
-class ledger {
+class ledger final : member_keys {
 public:
   ledger(const agreement_options& options, replica_memory& memory);
 
@@ -36,8 +36,14 @@ public:
   std::optional<std::string> validate(const send_message& request);
 
   void apply(const certificate& agreed);
+  /// What this node begins with if it has replaced another key.
+  std::optional<command> first_command() const { return look_ahead(options_.self)->first_command(); }
 
 private:
+  std::unique_ptr<data_type::outlook> look_ahead(const peer_id& source) const;
+  std::vector<peer_id> earlier_keys(const peer_id& key) const override;
+  bool can_sign(const peer_id& key) const override;
+
   /// Judges the operations of a source from slot `next` on.
   struct cached_outlook {
     std::unique_ptr<data_type::outlook> ahead;

@@ -178,6 +178,16 @@ std::set<std::uint64_t> replica::values() const {
   return result;
 }
 
+command replica::command_of(byte_view encoded) const {
+  const auto op = decode(encoded);
+  if (!op)
+    return data_type::command_of(encoded);
+  command made{op->what == action::add ? "add" : "remove"};
+  for (const auto member : op->members)
+    made.arguments.push_back(std::to_string(member));
+  return made;
+}
+
 std::string replica::read() const {
   return fmt::format("{{{}}}", fmt::join(values(), ", "));
 }

@@ -27,6 +27,7 @@ public:
   std::unique_ptr<outlook> look_ahead(const peer_id& source) const override;
   void apply(const peer_id& source, byte_view encoded) override;
   std::string read() const override;
+  command command_of(byte_view encoded) const override;
   bytes save() const override;
   bool load(byte_view saved) override;
 

@@ -80,6 +80,13 @@ void replica::apply(const peer_id& source, byte_view operation) {
   value_.assign(what->value.begin(), what->value.end());
 }
 
+command replica::command_of(byte_view encoded) const {
+  const auto op = decode(encoded);
+  if (!op)
+    return data_type::command_of(encoded);
+  return {"set", {std::string{as_text(op->value)}}};
+}
+
 std::string replica::read() const {
   return counter_ == 0 ? "(unset)" : printed(value_);
 }

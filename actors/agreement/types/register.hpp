@@ -29,6 +29,7 @@ public:
   void apply(const peer_id& source, byte_view operation) override;
   /// The value as last_value::printed; `(unset)` before the first write.
   std::string read() const override;
+  command command_of(byte_view encoded) const override;
   bytes save() const override;
   bool load(byte_view saved) override;
 

@@ -68,6 +68,11 @@ void simple_data_type::apply(const peer_id& source, byte_view operation) {
     carry_out(source, *what);
 }
 
+command simple_data_type::command_of(byte_view operation) const {
+  const auto what = decode_command(operation);
+  return what ? *what : data_type::command_of(operation);
+}
+
 std::string describe_command(byte_view operation) {
   const auto what = decode_command(operation);
   return what ? printable(fmt::format("{}({})", what->action, fmt::join(what->arguments, ", ")), printed_max)

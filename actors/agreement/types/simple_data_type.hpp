@@ -26,6 +26,7 @@ public:
 
   std::unique_ptr<outlook> look_ahead(const peer_id& source) const final;
   void apply(const peer_id& source, byte_view operation) final;
+  command command_of(byte_view operation) const final;
 };
 
 /// The operation of a simple type as text, such as `increase(2)`.

@@ -101,6 +101,13 @@ std::string_view name(tree_errc code) {
   return "Unknown";
 }
 
+command replica::command_of(byte_view encoded) const {
+  const auto op = decode(encoded);
+  if (!op)
+    return data_type::command_of(encoded);
+  return {"move", {op->child, op->parent, op->meta}};
+}
+
 std::unique_ptr<data_type::outlook> replica::look_ahead(const peer_id& source) const {
   return std::make_unique<mover_outlook>(*this, source);
 }

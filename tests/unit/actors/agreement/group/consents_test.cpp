@@ -2,6 +2,7 @@
 // The joiner's consent: requested, given, refused, missing and forged.
 #include "actors/agreement/group/consents.hpp"
 
+#include "tests/support/agreement_cluster.hpp"
 #include "tests/support/crafted_votes.hpp"
 
 #include <catch2/catch.hpp>
@@ -39,6 +40,7 @@ struct sponsor {
 bool agrees(machine_driver& joiner, std::uint64_t last = consent_window_max) {
   consents machine{joiner.shared()};
   machine.on_request(actor_number(0), {group, generation{1}, generation{last}});
+  joiner.pass(trust_patience);
   const auto answer = joiner.sent<consent_answer>().at(0);
   CHECK(answer.to == actor_number(0));
   if (answer.what.consent)
@@ -75,6 +77,16 @@ TEST_CASE("consent: a joiner only agrees if it trusts this group, and is willing
   machine_driver unwilling{4, view_of(3)};
   unwilling.options.consents = false;
   CHECK_FALSE(agrees(unwilling));
+}
+
+TEST_CASE("consent: a request may come just before the joiner trusts the founders", "[unit][membership]") {
+  agreement_cluster cluster{2};
+  cluster[0].trust(0);
+  cluster[0].join(1);
+  cluster.pass(trust_patience / 2);
+  cluster[1].trust(0);
+  drain(cluster);
+  CHECK(cluster[1].members().size() == 2);
 }
 
 TEST_CASE("consent: a joiner refuses a request for too many generations or for none", "[unit][membership]") {

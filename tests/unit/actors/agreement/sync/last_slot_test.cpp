@@ -118,4 +118,20 @@ TEST_CASE("last slot: a founder's backup from before a join shows when the found
   CHECK(cluster[1].view().retired == std::set{cluster[0].id});
 }
 
+TEST_CASE_METHOD(group_of_four, "last slot: an answer includes slots that wait behind a gap", "[unit][brb]") {
+  const auto backup = node.driver().records;
+  cluster.lose = [](const peer_id&, const peer_id&, const packet& what) {
+    const auto* const request = std::get_if<send_ptr>(&what);
+    return request != nullptr && (*request)->header.sequence == 1;
+  };
+  node.execute("add", 1);
+  node.execute("add", 2);
+  settle();
+  node.driver().records = backup;
+  cluster.lose = nullptr;
+  cluster.restart(0);
+  settle();
+  CHECK(node.view().has_lost_promises);
+}
+
 } // namespace last_slot_test

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Knows which members could take part in a vote now. A connection alone does not show that: the peer may have
+// lost its data, or run with another data type or other founders. Pure; owned by the replica.
+#pragma once
+
+#include "actors/agreement/replica_part.hpp"
+
+namespace troupe::membership {
+
+/// A connected member tells its vector within a heartbeat. One that has not done so by then counts as away.
+constexpr duration silence_max = std::chrono::seconds{3};
+
+class presence : brb::replica_part {
+public:
+  explicit presence(const replica_part& shared) : replica_part(shared) {}
+
+  /// Both sets include this node, and stay valid as long as this object.
+  const std::set<peer_id>& connected() const { return connected_; }
+  const std::set<peer_id>& reachable() const { return reachable_; }
+  /// Brings reachable() and view::silent up to the present time.
+  void refresh();
+
+  void on_connected(const peer_id& peer);
+  void on_disconnected(const peer_id& peer);
+  void on_heard(const peer_id& peer);
+  /// The member says that it signs nothing more.
+  void on_retired(const peer_id& member);
+
+private:
+  std::set<peer_id> connected_{self_}; ///< the peers actor limits them
+  std::set<peer_id> reachable_{self_};
+  std::map<peer_id, time_point> unheard_since_; ///< of connected members
+};
+
+} // namespace troupe::membership

@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "tests/support/bank_cluster.hpp"
+
+#include <catch2/catch.hpp>
+
+namespace settlement_test {
+
+using namespace troupe;
+using namespace troupe::brb;
+using namespace troupe::test;
+
+struct bank : bank_cluster {
+  void replace(std::size_t old_key, std::size_t new_key, std::initializer_list<std::size_t> approvers) {
+    for (const auto member : approvers)
+      CHECK(cluster[member].replace(old_key, new_key).empty());
+    settle();
+  }
+  bool is_member(std::size_t node) { return cluster[0].view().is_member(actor_number(node)); }
+
+  /// What a dishonest node would send to member 0. Returns whether that member locks it.
+  bool is_locked(std::size_t source, std::uint64_t sequence, const accounts::operation& what,
+                 std::size_t from) {
+    const auto& view = cluster[0].view();
+    const auto id = actor_number(source);
+    const auto payload = accounts::encode(what);
+    const operation_header header{*view.group,     id, sequence, source == from ? view.gen : generation{},
+                                  sha256(payload), 1};
+    cluster[0].receive(actor_number(from),
+                       std::make_shared<const send_message>(
+                         view.gen, header, stub_sign(id, header_digest(cluster_network, header)), payload));
+    return cluster[0].memory().of(id).locks.contains(sequence);
+  }
+  /// Key 4 replaces key 3, and sends nothing by itself.
+  void replace_with_silent_key() {
+    cluster.lose = [](const peer_id& from, const peer_id&, const packet&) { return from == actor_number(4); };
+    cluster[3].alive = false;
+    replace(3, 4, {0, 1, 2});
+    REQUIRE(is_member(4));
+  }
+  const accounts::operation inheritance{accounts::action::inherit, actor_number(4), 1, actor_number(3), 0};
+};
+
+TEST_CASE_METHOD(bank, "new key: keeps the account, also for money that goes to the old key", "[unit][brb]") {
+  CHECK(run(3, transfer(0, 30)).empty());
+  replace(3, 4, {3, 0});
+  CHECK_FALSE(is_member(3));
+  CHECK(run(3, transfer(0, 1)) == "KeyReplaced");
+  CHECK(run(4, {"open", {"100"}}) == "OwnerAlreadyHasAnAccount");
+  CHECK(run(1, transfer(3, 5)).empty());
+  replace(4, 5, {4, 1});
+  cluster.restart(5);
+  settle();
+  CHECK(run(5, transfer(2, 76)) == "InsufficientFunds");
+  CHECK(run(5, transfer(2, 74)).empty());
+  CHECK(std::vector{balance(0), balance(1), balance(2), balance(3), balance(5)} ==
+        std::vector<std::int64_t>{130, 95, 174, 1, 1});
+  const auto copy = rules().first_value();
+  REQUIRE(copy->load(cluster[0].data().save()));
+  CHECK(copy->read() == cluster[5].read());
+  CHECK(cluster[0].join(3) == "KeyReplaced");
+  CHECK(cluster[0].trust(4) == "KeyReplaced");
+}
+
+TEST_CASE_METHOD(bank, "new key: without the old one, all other members must approve", "[unit][brb]") {
+  replace(3, 4, {0, 1});
+  CHECK_FALSE(is_member(4));
+  replace(3, 4, {2});
+  CHECK(is_member(4));
+  CHECK(cluster[0].replace(3, 5) == "KeyReplaced");
+  CHECK(cluster[0].replace(1, 2) == "JoinRequestForExistingMember");
+}
+
+TEST_CASE_METHOD(bank, "new key: the old one alone cannot bring it in", "[unit][brb]") {
+  replace(3, 4, {3});
+  CHECK_FALSE(is_member(4));
+}
+
+TEST_CASE_METHOD(bank, "new key: a former member gets its account back", "[unit][brb]") {
+  cluster[3].leave(3);
+  settle();
+  CHECK(run(0, transfer(3, 5)) == "NobodyCanSpend");
+  cluster[3].alive = false;
+  replace(3, 4, {0, 1, 2});
+  CHECK(run(4, transfer(0, 100)).empty());
+  CHECK(balance(0) == 200);
+}
+
+TEST_CASE_METHOD(bank, "new key: finishes the slots that only one member holds", "[unit][brb]") {
+  cluster.lose = [](const peer_id&, const peer_id& to, const packet&) { return to != actor_number(1); };
+  CHECK(run(3, transfer(0, 60)) == "no answer");
+  CHECK(run(3, transfer(0, 10)) == "no answer");
+  cluster[3].alive = false;
+  cluster.lose = nullptr;
+  cluster[4].execute(transfer(0, 1));
+  replace(3, 4, {0, 1, 2});
+  CHECK(balance(0) == 170);
+  CHECK(run(4, transfer(2, 31)) == "InsufficientFunds");
+  CHECK(run(4, transfer(2, 30)).empty());
+}
+
+TEST_CASE_METHOD(bank, "new key: gets no echo while the old one has an open slot", "[unit][brb]") {
+  cluster.lose = all_of_kind<echo_message>;
+  CHECK(run(3, transfer(0, 100)) == "no answer");
+  replace_with_silent_key();
+  CHECK_FALSE(is_locked(4, 1, inheritance, 4));
+}
+
+TEST_CASE_METHOD(bank, "new key: gets no second opening balance", "[unit][brb]") {
+  replace_with_silent_key();
+  CHECK_FALSE(is_locked(4, 1, {accounts::action::open, actor_number(4), 0, {}, 100}, 4));
+  CHECK(is_locked(4, 1, inheritance, 4));
+}
+
+TEST_CASE_METHOD(bank, "new key: once it has begun, the old one gets no echo", "[unit][brb]") {
+  replace_with_silent_key();
+  const bool has_begun = GENERATE(true, false);
+  if (has_begun)
+    REQUIRE(is_locked(4, 1, inheritance, 4));
+  const accounts::operation payment{accounts::action::transfer, actor_number(3), 1, actor_number(0), 100};
+  CHECK_FALSE(is_locked(3, 2, payment, 1));
+  CHECK(is_locked(3, 2, payment, 4) == !has_begun);
+}
+
+TEST_CASE("new key: an open group has none", "[unit][brb]") {
+  agreement_cluster cluster{5, 4};
+  CHECK(cluster[0].replace(3, 4) == "OpenGroup");
+}
+
+} // namespace settlement_test
