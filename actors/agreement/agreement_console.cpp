@@ -244,6 +244,9 @@ console_command health_command(const service_links& links, const group& of, cons
         else if (const auto line = absence_line(now->voters(), signing(reachable, *now));
                  line && now->is_member(links.self))
           lines.insert(lines.begin(), *line);
+        else if (now->was_member(links.self) && !now->is_member(links.self))
+          lines.insert(lines.begin(), now->is_replaced(links.self) ? "the key of this node has been replaced"
+                                                                   : "this node has left its group");
         else if (now->group && !now->is_member(links.self) && now->heard.empty())
           lines.insert(lines.begin(), "this node is no member, and its value may be old: no connected node "
                                       "lists it in agreement.readers");

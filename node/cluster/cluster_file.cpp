@@ -127,7 +127,9 @@ expected<void, explained> make_cluster(const fs::path& folder, std::size_t nodes
 }
 
 std::string founding_settings(std::string_view group_changes, const std::vector<peer_id>& founders) {
-  auto text = fmt::format("[agreement]\ngroup_changes = \"{}\"\nfounders = [\n", group_changes);
+  constexpr std::size_t usual_members_max = 7;
+  auto text = fmt::format("[agreement]\ngroup_changes = \"{}\"\nmembers_max = {}\nfounders = [\n",
+                          group_changes, std::max(usual_members_max, founders.size()));
   for (const auto& founder : founders)
     text += fmt::format("  \"{}\",\n", to_base58(founder));
   return text + "]\n";

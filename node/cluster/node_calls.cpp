@@ -22,7 +22,8 @@ using words = std::vector<std::string>;
 std::vector<console_command> commands_of(node& on) {
   auto all = repl::node_commands(on, [](std::string_view) {});
   for (const auto& service : on.services())
-    all.insert(all.end(), service.parts.commands.begin(), service.parts.commands.end());
+    for (const auto& command : service.parts.commands)
+      repl::add_command(all, command);
   return all;
 }
 

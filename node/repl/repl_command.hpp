@@ -40,4 +40,9 @@ std::optional<wait_order> wait_in(std::string_view line);
 /// Shortens the word and removes control characters, so that it can be printed.
 std::string shown(std::string_view word);
 
+/// Adds a command to a list.
+/// Several services can have something to say about health. A later one speaks first, so that the verdict of
+/// the overlay stays the first line, unless an earlier service is not healthy.
+void add_command(std::vector<console_command>& all, console_command added);
+
 } // namespace troupe::repl

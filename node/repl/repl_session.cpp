@@ -23,28 +23,6 @@ std::vector<peer_status> peers_of(node& of) {
   return ask<std::vector<peer_status>>([&](auto done) { of.peers(done); });
 }
 
-/// Several services can have something to say about health. A later one speaks first, so that the verdict of
-/// the overlay stays the first line, unless an earlier service is not healthy.
-void add_command(std::vector<console_command>& all, console_command added) {
-  const auto known = std::ranges::find(all, added.name, &console_command::name);
-  if (added.name != "health" || known == all.end())
-    return all.push_back(std::move(added));
-  added.run = [first = added.run, second = known->run](const auto& words, const console_answer& done) {
-    first(words, [=](const expected<std::string, explained>& head) {
-      if (!head)
-        return done(head);
-      second(words, [=](const expected<std::string, explained>& rest) {
-        done(rest.map([&](const std::string& lines) {
-          return lines.empty() || head->empty()     ? *head + lines
-                 : lines.starts_with("not healthy") ? lines + "\nthe network: " + *head
-                                                    : *head + '\n' + lines;
-        }));
-      });
-    });
-  };
-  *known = std::move(added);
-}
-
 } // namespace
 
 session::session(node& on, console& out, std::function<bool()> stopped)

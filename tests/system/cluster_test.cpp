@@ -589,6 +589,7 @@ TEST_CASE("cluster: init founds a group, and a node that moves keeps its subscri
   const test_cluster at{4, 2, {"--group-changes", "approved"}};
   CHECK(at.cluster({"init", "--group-changes", "open"}).code != 0);
   REQUIRE(soon([&] { return at.call("node-1", {"add", "3"}).code == 0; }));
+  CHECK(at.call("node-1", {"health"}).output.contains("healthy"));
   REQUIRE(at.call("node-1", {"subscribe", "news"}).code == 0);
   REQUIRE(at.call("node-1", {"subscribe", "ads"}).code == 0);
   REQUIRE(at.call("node-1", {"unsubscribe", "ads"}).code == 0);

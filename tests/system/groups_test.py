@@ -130,6 +130,8 @@ class Years(GroupCase):
                 self.assertIn("1 more must type", old.ask(f"replace me {new.id}"))
                 others[0].ask(f"replace {old.id} {new.id}")
             eventually(lambda new=new: self.assertRegex(new.ask("balance me"), r"^\d+$"))
+            if not turn % 2:
+                eventually(lambda old=old: self.assertIn("has been replaced", old.ask("health")))
             old.stop()
             members = [*others, new]
             new.ask(f"transfer {others[0].id} {turn + 1}")

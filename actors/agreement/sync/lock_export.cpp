@@ -8,7 +8,7 @@ namespace troupe::brb {
 void lock_export::on_query(const peer_id& from, const lock_query& what) {
   if (!check_group(from, what.group) || view_.has_lost_promises)
     return;
-  if (what.gen > view_.gen)
+  if ((what.gen.value() & ~second_hand_bit) > view_.gen.value())
     return out_.push(behind{from});
   if (!view_.is_member(from))
     return out_.refuse(from, brb_errc::not_invited);
@@ -26,14 +26,19 @@ void lock_export::on_progress(const peer_id& source) {
     return;
   const auto& known = memory_.sources[source];
   for (auto& [member, one] : asking->second) {
+    if (!one.waits_for)
+      continue;
     // We cannot answer before we have the locks and deliveries of the members before us.
     const bool asks_for_itself = member == view_.latest_key(source) && one.waits_for == own_slots_query;
-    if (!one.waits_for ||
-        (asks_for_itself ? imports_.is_needed(source) : !imports_.knew_enough_before(source, *one.waits_for)) ||
-        (known.imported && known.delivered() < known.imported->delivered))
+    const bool is_second_hand = (one.waits_for->value() & second_hand_bit) != 0;
+    const bool knows_enough = asks_for_itself ? !imports_.is_needed(source)
+                              : is_second_hand
+                                ? !imports_.is_needed(source) && view_.is_member(self_) && source != self_
+                                : imports_.knew_enough_before(source, *one.waits_for);
+    if (!knows_enough || (known.imported && known.delivered() < known.imported->delivered))
       continue;
     const auto gen = *std::exchange(one.waits_for, std::nullopt);
-    if (gen > known.answered)
+    if (!is_second_hand && gen > known.answered)
       journal_.write(answered_promise{{*view_.group, source, gen}});
     if (asks_for_itself && member != source)
       for (const auto& [sequence, lock] : known.locks)

@@ -72,6 +72,7 @@ void lock_import::update(const peer_id& source) {
     open_.erase(source);
   } else if (open != open_.end() && std::ranges::count(changes, open->second.asked) > 0) {
     open->second.changes = std::move(changes);
+    open->second.second_hand.clear(); // They were about the members and changes before.
   } else {
     open_.insert_or_assign(source, question{changes, changes.front()});
     rounds_ = 0;
@@ -102,28 +103,41 @@ void lock_import::ask_again() {
   }
   if (!sources.empty())
     again_.start(again_after_ = std::min(2 * again_after_, import_again_max));
-  for (const auto& source : sources)
+  for (const auto& source : sources) {
+    // A member takes only one of two queries that come together, so each kind gets its turn.
+    if (rounds_ >= second_hand_round && rounds_ % 2 == 1)
+      for (const auto& member : view_.voters())
+        if (member != self_ && member != source)
+          out_.send(member, lock_query{*view_.group, source, second_hand_query()});
     ask(source);
+  }
+}
+
+bool lock_import::is_wanted(const peer_id& from, const lock_answer& what) const {
+  const auto open = open_.find(what.source);
+  if (open == open_.end())
+    return false;
+  if (what.gen == second_hand_query()) // A source imports nothing about itself.
+    return view_.is_member(from) && from != what.source && !open->second.second_hand.contains(from);
+  return what.gen == open->second.asked && members_before(what.gen).contains(from) &&
+         !open->second.answers.contains(from);
 }
 
 void lock_import::on_answer(const peer_id& from, const lock_answer_ptr& what) {
-  const auto open = open_.find(what->source);
-  if (!check_group(from, what->group) || open == open_.end() || what->gen != open->second.asked ||
-      !members_before(what->gen).contains(from) || open->second.answers.contains(from) ||
-      open->second.verifying.contains(from))
+  if (!check_group(from, what->group) || !is_wanted(from, *what) ||
+      open_.at(what->source).verifying.contains(from))
     return;
   const auto checks = checks_of(*what);
   if (!checks)
     return out_.refuse(from, checks.error());
-  open->second.verifying.insert(from);
+  open_.at(what->source).verifying.insert(from);
   out_.verify(*checks, [=, this](bool valid) {
     if (!valid)
       out_.refuse(from, brb_errc::signature);
     const auto still = open_.find(what->source);
-    if (still == open_.end() || still->second.asked != what->gen || !still->second.verifying.erase(from) ||
-        !valid)
+    if (still == open_.end() || !still->second.verifying.erase(from) || !valid || !is_wanted(from, *what))
       return;
-    still->second.answers[from] = what;
+    (what->gen == still->second.asked ? still->second.answers : still->second.second_hand)[from] = what;
     finish_if_complete(what->source);
   });
 }
@@ -151,12 +165,14 @@ quorum_checks lock_import::checks_of(const lock_answer& what) const {
 
 bool lock_import::finish_if_complete(const peer_id& source) {
   const auto& open = open_.at(source);
-  if (open.answers.size() + knew_enough_before(source, open.asked) <
-      witnesses(members_before(open.asked).size()))
+  // One correct member that has completed its import knows all that we need.
+  const bool is_second_hand = open.second_hand.size() > (view_.voters().size() - 1) / 3;
+  if (!is_second_hand && open.answers.size() + knew_enough_before(source, open.asked) <
+                           witnesses(members_before(open.asked).size()))
     return false;
   auto result = memory_.of(source).imported.value_or(lock_answer{*view_.group, source, {}, 0, {}, {}, {}});
-  result.gen = open.asked;
-  for (const auto& [member, told] : open.answers) {
+  result.gen = is_second_hand ? open.changes.back() : open.asked;
+  for (const auto& [member, told] : is_second_hand ? open.second_hand : open.answers) {
     result.delivered = std::max(result.delivered, told->delivered);
     for (const auto& lock : told->locks)
       add_lock(result.locks, lock);

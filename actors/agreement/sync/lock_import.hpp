@@ -13,6 +13,12 @@ constexpr duration import_again_first = std::chrono::milliseconds{500}; ///< dou
 constexpr duration import_again_max = std::chrono::seconds{8};
 constexpr std::uint32_t import_rounds_per_change = 4; ///< then we ask the members of another generation
 
+/// From this round on, we also ask today's members for what they have imported. Earlier ones may be gone for
+/// good.
+constexpr std::uint32_t second_hand_round = 3;
+/// Such a query has this bit in its generation, and so has its answer.
+constexpr std::uint64_t second_hand_bit = std::uint64_t{1} << 63U;
+
 /// Adds a lock to a list that ascends by slot. It keeps two locks of a slot, as these are evidence.
 void add_lock(std::vector<sealed_header>& to, const sealed_header& lock);
 
@@ -43,6 +49,7 @@ private:
     generation asked;                ///< one of them
     std::set<peer_id> verifying = {};
     std::map<peer_id, lock_answer_ptr> answers = {};
+    std::map<peer_id, lock_answer_ptr> second_hand = {}; ///< from members that have completed their import
   };
 
   std::vector<generation> changes_until(const peer_id& source, generation last) const;
@@ -50,6 +57,8 @@ private:
   void update(const peer_id& source);
   void ask(const peer_id& source);
   void ask_again();
+  generation second_hand_query() const { return generation{view_.gen.value() | second_hand_bit}; }
+  bool is_wanted(const peer_id& from, const lock_answer& what) const;
   bool finish_if_complete(const peer_id& source);
 
   std::map<peer_id, question> open_; ///< by source; present and former members only

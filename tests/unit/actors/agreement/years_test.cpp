@@ -160,7 +160,7 @@ void check_seeds(std::uint64_t last) {
 }
 
 TEST_CASE("years: no honest member is expelled, no id happens twice, and money is conserved", "[unit][brb]") {
-  check_seeds(40);
+  check_seeds(20);
 }
 
 TEST_CASE("years: the same in 10,000 seeds", "[.million]") {

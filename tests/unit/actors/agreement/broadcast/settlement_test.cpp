@@ -121,6 +121,36 @@ TEST_CASE_METHOD(bank, "new key: once it has begun, the old one gets no echo", "
   CHECK(is_locked(3, 2, payment, 4) == !has_begun);
 }
 
+TEST_CASE("new key: a member that has missed two replacements imports from today's members", "[unit][brb]") {
+  bank_cluster bank{7};
+  auto& cluster = bank.cluster;
+  const auto replace = [&](std::size_t old_key, std::size_t new_key,
+                           std::initializer_list<std::size_t> approvers) {
+    for (const auto member : approvers)
+      cluster[member].replace(old_key, new_key);
+    bank.settle();
+    cluster[old_key].alive = false;
+  };
+  cluster[3].alive = false;
+  replace(0, 4, {0, 1});
+  replace(1, 5, {1, 2});
+  cluster.restart(3);
+  bank.settle();
+  cluster[2].alive = false;
+  replace(2, 6, {3, 4, 5});
+  CHECK(bank.run(6, bank_cluster::transfer(3, 100)).empty());
+}
+
+TEST_CASE("new key: untrust keeps the id of a group that a file has founded", "[unit][brb]") {
+  agreement_cluster cluster{4, 3};
+  const auto group = cluster[3].view().group;
+  cluster[3].driver().options.founders = cluster[3].members();
+  cluster[3].untrust(0);
+  cluster.restart(3);
+  CHECK(cluster[3].view().group == group);
+  CHECK(cluster[3].members().size() == 2);
+}
+
 TEST_CASE("new key: an open group has none", "[unit][brb]") {
   agreement_cluster cluster{5, 4};
   CHECK(cluster[0].replace(3, 4) == "OpenGroup");
