@@ -56,7 +56,7 @@ troupe_mutation(approval_used_twice SOURCE actors/agreement/group/approval_rules
   EXPRESSION "now.history.lower_bound(given.first)" BECOMES "now.history.end()"
   SCENARIO takeover CHECK no-takeover SEEDS 50)
 troupe_mutation(repeated_id_is_new SOURCE actors/agreement/broadcast/operations.cpp
-  EXPRESSION "one.name && join_first(one)" BECOMES "false"
+  EXPRESSION "known == nullptr && queued == nullptr" BECOMES "queued == nullptr"
   UNIT_TEST "years: no honest*")
 troupe_mutation(last_slot_not_awaited SOURCE actors/agreement/broadcast/operations.cpp
   EXPRESSION "!knows_last_slot() || awaits_settlement()" BECOMES "awaits_settlement()"

@@ -121,7 +121,7 @@ class Years(GroupCase):
             old, *others = members
             new = self.start_with(others[0].ask("group") + "\n" + readers, *members, auditor)
             for member in members:
-                eventually(lambda member=member: self.assertIn(new.id, member.http("/api/v1/peers").decode()))
+                eventually(lambda at=member, key=new.id: self.assertIn(key, at.http("/api/v1/peers").decode()))
             if turn % 2:
                 old.stop()
                 for member in others:

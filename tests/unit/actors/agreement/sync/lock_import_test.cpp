@@ -49,7 +49,9 @@ struct member : replica_driver {
   /// Who was asked since the last call. All queries must be for this generation.
   std::vector<peer_id> asked(std::uint64_t gen = 1) {
     auto queries = sent<lock_query>();
-    std::erase_if(queries, [](const auto& one) { return one.what.source != source; });
+    std::erase_if(queries, [](const auto& one) {
+      return one.what.source != source || (one.what.gen.value() & second_hand_bit) != 0;
+    });
     for (const auto& one : queries)
       CHECK(one.what.gen == generation{gen});
     return receivers_of(queries);
@@ -87,6 +89,16 @@ TEST_CASE("lock import: the answers must include an honest member of every quoru
     }
     CHECK(node.has_imported());
   }
+}
+
+TEST_CASE("lock import: answers at second hand must include an honest member", "[unit][brb]") {
+  member node;
+  node.told({0, 1, 1, 7}, locks_of({}, 1 | second_hand_bit)); // Neither the source nor a stranger counts.
+  CHECK_FALSE(node.has_imported());
+  node.told({2}, locks_of({lock(1, 1)}, 1 | second_hand_bit));
+  REQUIRE(node.has_imported());
+  CHECK(node.memory->of(source).imported->locks == std::vector{lock(1, 1)});
+  CHECK(node.memory->of(source).imported->gen == grown.gen);
 }
 
 TEST_CASE("lock import: a slot that one member has locked is echoed only for that header", "[unit][brb]") {
