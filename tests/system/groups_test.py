@@ -88,6 +88,14 @@ class Years(GroupCase):
         settings.write_text(text)
         return self.start("--config", settings, *(word for peer in peers for word in ("--peer", peer.address)))
 
+    def meet(self, new, members):
+        def have_sessions():
+            for member in members:
+                peers = member.json("/api/v1/peers")["peers"]
+                self.assertIn(new.id, [each["peer"] for each in peers if each["session"]])
+
+        eventually(have_sessions)
+
     def events(self, node, query="", **headers):
         connection = http.client.HTTPConnection(node.api, timeout=PATIENCE_S)
         self.addCleanup(connection.close)
@@ -110,8 +118,9 @@ class Years(GroupCase):
         for settings, _ in keys[:4]:
             members.append(self.start_with(settings + rules + readers, *members))
         auditor = self.start_with(keys[4][0] + rules, *members)
-        for member in members:
-            member.ask("wait peers 5 60", "open 100")
+        for place, member in enumerate(members):
+            self.meet(member, members[:place])
+            member.ask("open 100")
         eventually(lambda: [expect(each.ask("balance").count(": 100"), 4) for each in (*members, auditor)])
         stream = self.events(auditor)
         kind, position, first = next(stream)
@@ -120,8 +129,7 @@ class Years(GroupCase):
         for turn in range(4):
             old, *others = members
             new = self.start_with(others[0].ask("group") + "\n" + readers, *members, auditor)
-            for member in members:
-                eventually(lambda at=member, key=new.id: self.assertIn(key, at.http("/api/v1/peers").decode()))
+            self.meet(new, members)
             if turn % 2:
                 old.stop()
                 for member in others:
@@ -143,7 +151,8 @@ class Years(GroupCase):
         expect([next(again)[0] for _ in range(9)], ["subscribed"] + ["operation"] * 8)
         expect(fetch(auditor.api, "GET", "/api/v1/agreement/operations?after=7")[0].status, 400)
         stranger = self.start_with(rules, *members)
-        expect(stranger.ask("wait peers 5 60", "balance"), "{}")
+        self.meet(stranger, members)
+        expect(stranger.ask("balance"), "{}")
         self.assertIn("agreement.readers", stranger.ask("health"))
 
     def test_an_open_group_moves_to_approval_with_its_value(self):
