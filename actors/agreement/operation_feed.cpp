@@ -22,8 +22,8 @@ constexpr std::size_t feed_bytes_max = 256U << 10U;
 class feed_position {
 public:
   struct place {
-    std::uint64_t slots = 0;      ///< that are read whole
-    std::uint32_t operations = 0; ///< that are read of the next slot
+    std::uint64_t slots = 0;      ///< The reader has seen these slots whole.
+    std::uint32_t operations = 0; ///< It has seen so many of the next slot.
     std::string source = {};      ///< in base58, which is slow to make
   };
 

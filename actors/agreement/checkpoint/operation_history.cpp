@@ -9,8 +9,8 @@
 namespace troupe::brb {
 namespace {
 
-constexpr std::size_t history_record_bytes = 1U
-                                             << 20U; ///< A record ends with the certificate that exceeds it.
+/// A record ends with the certificate that exceeds it.
+constexpr std::size_t history_record_bytes = 1U << 20U;
 /// The store may merge this write with others, and takes store::record_changes_max at once.
 constexpr std::size_t history_write_bytes = 48U << 20U;
 

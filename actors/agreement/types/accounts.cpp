@@ -26,7 +26,7 @@ std::optional<replica::totals> read_totals(unpacker& from) {
   return totals;
 }
 
-/// A state without inheritances lacks even their number.
+/// A saved state ends before this list if no key has inherited.
 std::optional<std::map<peer_id, inheritance>> read_inherited(unpacker& from) {
   std::map<peer_id, inheritance> all;
   if (from.done())
