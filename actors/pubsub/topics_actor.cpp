@@ -160,8 +160,11 @@ public:
     if (kept == nullptr)
       return;
     const auto until = std::string{subscription_prefix} + '~';
-    for (const auto& one : kept->scan(as_bytes(subscription_prefix), as_bytes(until), SIZE_MAX)
-                             .value_or(std::vector<store::record>{}))
+    const auto stored = kept->scan(as_bytes(subscription_prefix), as_bytes(until), SIZE_MAX);
+    if (!stored || std::ranges::any_of(*stored, &store::record::damaged))
+      context_.line(log_level::warn,
+                    "stored subscriptions cannot be read (see `topics`, and subscribe again)");
+    for (const auto& one : stored.value_or(std::vector<store::record>{}))
       if (!one.damaged)
         begin(std::string{as_text(one.value)});
   }
