@@ -102,9 +102,9 @@ public:
   /// If there are none yet and `waits` is set, it waits up to three seconds for the first, and then gives an
   /// empty page.
   void operations_after(std::string position, answer<page> done, bool waits = true) const;
-  /// Calls `on_page` with all operations after the position, one page after the other, until the result is
-  /// destroyed. It waits while the node has no group or restarts. An error, such as BadPosition, is the last
-  /// call.
+  /// Calls `on_page` with all operations after the position, one page after the other, until the subscription
+  /// is destroyed. The calls pause while the node has no group or its replica restarts. After an error such
+  /// as BadPosition, `on_page` is not called again.
   [[nodiscard]] subscription follow(std::string position, answer<page> on_page) const;
 
   // ---- repair

@@ -40,7 +40,8 @@ struct save_checkpoint {
   stable_checkpoint what;
   operation_ids::saving ids = {};
 };
-/// Change records that may be lost. The next checkpoint syncs them.
+/// Writes these changes to the record store, without an answer. They are only durable once the next
+/// checkpoint is stored.
 struct change_records {
   std::vector<store::record_change> all;
 };

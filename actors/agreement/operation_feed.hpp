@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Reads the operations that a node has delivered, from a position on. A position names the operations that
-// its reader has seen of each source, so it means the same on every node of the group. Pure.
+// Lets a program read the delivered operations page by page. A position counts how many operations of each
+// source the program has read, so every node of the group understands it. Pure.
 #pragma once
 
 #include "actors/agreement/broadcast/brb_errc.hpp"
@@ -39,7 +39,8 @@ struct operation_page {
   bool is_empty() const { return missed.empty() && operations.empty() && !value; }
 };
 
-/// Errors: no_group, checkpoint_damaged, bad_position.
+/// Returns the next page after the position. Fails if the node has no group, if its checkpoint is damaged, or
+/// if the text is no position of this group.
 expected<operation_page, brb_errc> operations_after(const replica_memory& memory, std::string_view position);
 
 } // namespace troupe::brb

@@ -172,7 +172,7 @@ void replica::on_event(const effect& event) {
                },
                [&](const checkpointed& one) {
                  checkpoints_.on_checkpointed();
-                 tell_readers(memory_.checkpoint.proof); // so that they can forget, too
+                 tell_readers(memory_.checkpoint.proof); // Readers need it to compact their logs.
                  if (one.fetched) {
                    on_group_changed();
                    anti_entropy_.on_behind({});

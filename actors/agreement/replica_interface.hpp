@@ -59,7 +59,7 @@ struct operation_told {
 /// Request: the delivered operations after a position.
 struct get_operations {
   std::string position;
-  bool waits = true; ///< for up to feed_patience, if there are none yet
+  bool waits = true; ///< Without new operations, the answer comes after feed_patience.
 };
 struct operations_told {
   expected<operation_page, brb_errc> page;

@@ -20,7 +20,8 @@ std::uint8_t code_of(const reconfig& change) {
   return change.replaces.empty() ? static_cast<std::uint8_t>(change.kind) : replacement_code;
 }
 
-/// `replaced` must be there for a replacement, and only for one.
+/// Returns nothing for an unknown code, for a replacement without an old key, and for another change with
+/// one.
 std::optional<reconfig> change_of(std::uint64_t code, const wire::Key32& subject,
                                   const wire::Key32* replaced) {
   if (code < 1 || code > replacement_code || (code == replacement_code) != (replaced != nullptr))

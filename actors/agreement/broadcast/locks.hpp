@@ -21,7 +21,8 @@ public:
   /// The request that we hold for a slot that is not delivered, or null. Its signature is not always
   /// verified.
   send_ptr request_for(const peer_id& source, std::uint64_t sequence) const;
-  /// The headers that the source has signed, and that wait for earlier slots before they are locked.
+  /// Returns the source's verified requests that we have not locked yet, for example because an earlier slot
+  /// is missing.
   std::vector<sealed_header> unlocked(const peer_id& source) const;
   /// Whether we know this signature for the header to be valid: it is our own echo, or the source's.
   bool is_verified(const operation_header& header, generation gen, const signature_check& check) const;

@@ -38,7 +38,7 @@ private:
   locks& locks_;
   /// By member and old key: the last slot that the member knows.
   std::map<std::pair<peer_id, peer_id>, std::uint64_t> last_slots_;
-  std::map<slot_key, round> rounds_; ///< of the current generation
+  std::map<slot_key, round> rounds_; ///< the echoes of each open slot, in the current generation
   duration again_after_ = import_again_first;
   timer again_;
 };

@@ -11,7 +11,8 @@ namespace troupe::brb {
 
 /// The earlier keys that must have no open slot before the first one of `key`. Empty once that is delivered.
 std::vector<peer_id> keys_to_settle(const peer_id& key, const replica_memory& memory);
-/// Whether this node has delivered all slots of those keys that it knows of.
+/// Returns false while this node knows an undelivered slot of any of keys_to_settle(), or still imports their
+/// locks.
 bool has_settled_before(const peer_id& key, const replica_memory& memory, const lock_import& imports);
 /// Whether a key that has replaced this one may have a slot already.
 bool may_be_superseded(const peer_id& key, const replica_memory& memory, const lock_import& imports);

@@ -24,7 +24,7 @@ std::vector<approval> sufficient_approvals(const std::vector<approval>& given, c
 /// How many more members must approve a requested change; 0 if nobody has asked for it.
 std::size_t approvals_missing(const reconfig& change, const view& now);
 
-/// The console command that asks for the change, or approves it.
+/// Returns what an operator types to approve the change, such as "join 12D3KooW..".
 std::string command_for(const reconfig& change);
 /// Whether the vote and all votes that it nests only propose what the group's rule allows.
 bool is_approved(const signed_vote& vote, const view& now);

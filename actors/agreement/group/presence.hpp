@@ -14,7 +14,7 @@ class presence : brb::replica_part {
 public:
   explicit presence(const replica_part& shared) : replica_part(shared) {}
 
-  /// Both sets include this node, and stay valid as long as this object.
+  /// Callers may keep the references that these two functions return. This node is in both sets.
   const std::set<peer_id>& connected() const { return connected_; }
   const std::set<peer_id>& reachable() const { return reachable_; }
   /// Brings reachable() and view::silent up to the present time.
@@ -29,7 +29,7 @@ public:
 private:
   std::set<peer_id> connected_{self_}; ///< the peers actor limits them
   std::set<peer_id> reachable_{self_};
-  std::map<peer_id, time_point> unheard_since_; ///< of connected members
+  std::map<peer_id, time_point> unheard_since_; ///< since when we wait for each member's vector
 };
 
 } // namespace troupe::membership

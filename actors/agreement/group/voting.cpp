@@ -71,7 +71,8 @@ std::optional<membership_errc> voting::force(const reconfig& change) {
     return membership_errc::overloaded;
   out_.log(info, "[BRB] {} is forcing {} to {}", short_name(self_), short_name(change.who),
            change.kind == change_kind::join ? "join" : "leave");
-  // The founders of a file keep making the group id. This record fixes it, also for the next start.
+  // If the settings name the founders, `trust` and `untrust` must not change the group id. An empty list of
+  // approvals freezes that id, also after a restart.
   if (!options_.founders.empty() && !memory_.members.is_frozen())
     journal_.write(approved_promise{{*view_.group, {}}});
   journal_.write(forced_promise{view_.gen, change});

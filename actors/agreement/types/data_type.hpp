@@ -51,7 +51,7 @@ public:
     /// as undelivered from now on.
     virtual std::optional<std::string> admit(byte_view operation) = 0;
 
-    /// It is called before the other functions. `keys` outlives the outlook.
+    /// The replica calls this function before all others. `keys` outlives the outlook.
     virtual void use(const member_keys& keys) { static_cast<void>(keys); }
     /// The command with which a source that has replaced another key begins, if the type needs one.
     virtual std::optional<command> first_command() const { return std::nullopt; }
@@ -71,7 +71,7 @@ public:
       return read();
     return unexpected(std::string{"BadArgument"});
   }
-  /// The command that has made an operation, for programs that follow the group.
+  /// Turns an operation back into its command, which programs get when they follow the group.
   virtual command command_of(byte_view operation) const { return {"operation", {to_hex(operation)}}; }
 
   /// The whole state, for a checkpoint. Equal states give equal bytes.

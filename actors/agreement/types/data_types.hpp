@@ -17,8 +17,8 @@ inline constexpr std::string_view first_value_infix = "+from-";
 struct first_state {
   explicit first_state(bytes state);
 
-  bytes saved;      ///< by data_type::save()
-  std::string name; ///< its digest
+  bytes saved;      ///< what data_type::save() has returned
+  std::string name; ///< the first half of the SHA-256 of `saved`, in hex
 };
 
 struct known_data_type {
