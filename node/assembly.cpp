@@ -174,6 +174,7 @@ assembly::open_services(runtime& on, const node::options& with, const std::vecto
   addresses_ = std::make_shared<address_table>(key_.id(), own.empty() ? multiaddr{} : own.front());
   crypto::options crypto;
   crypto.counted = signatures_;
+  crypto.in_place = key_;
   links_ = make_links(on.actors(), context_, key_.id(), with.config.network, crypto);
   links_.may_forget = with.config.in_memory;
   links_.may_connect = std::bind_front(&access_filter::admits, access_);
@@ -257,7 +258,9 @@ expected<void, explained> assembly::open_network(const node::options& with) {
   network_->announce(announced_addresses(config).value());
   for (const auto& problem : check_announced(config, key_.id()))
     stored_.remarks.push_back(problem.text);
-  for (const auto& address : config.listen)
+  // Whoever turns QUIC off must not get a QUIC listener by default.
+  const bool has_only_tcp = !config.dial_quic && config.listen == node_config{}.listen;
+  for (const auto& address : has_only_tcp ? std::vector{config.listen.front()} : config.listen)
     if (const auto bound = network_->listen(*multiaddr::parse(address)); !bound)
       return unexpected(explained{bound.error().detail});
   return {};
@@ -278,6 +281,7 @@ void assembly::start_tree(const node::options& with, std::vector<running_service
   parts.peers.trusted_users = config.trust_local_users   ? peer::local_users::all
                               : config.api_token.empty() ? peer::local_users::own
                                                          : peer::local_users::none;
+  parts.peers.tries_quic = config.dial_quic;
   parts.peers.introduce = config.introductions;
   parts.peers.connections_low = config.connections_low;
   parts.peers.connections_high = config.connections_high;

@@ -53,10 +53,12 @@ crypto_handle::behavior_type crypto_actor(self_ptr<crypto_handle, worker_state> 
             load->give_back(order.what.message.size());
             send(self, order.who, verified{order.what.id, valid(by, self->state.seen, *counted, order.what)});
           },
-          [self, by, identity, counted](const sign_order& order) {
+          [self, by, identity, load, counted](const sign_order& order) {
             counted->signed_one();
             const auto made = by.sign(identity, order.what.message);
             send(self, order.who, signed_off{order.what.id, bytes{made.begin(), made.end()}});
+            // Only now, so that a signature that is made in place does not overtake this one.
+            load->give_back(order.what.message.size());
           },
           [self, by, identity, counted](const crypto_order& order) {
             send(self, order.who, result_of(order.what, by, identity, *counted));
@@ -75,7 +77,12 @@ crypto_desk open_desk(caf::actor_system& system, const node_context& context, co
   for (std::size_t i = 0; i < how.workers; ++i)
     workers.push_back({spawn_proxy<crypto_handle>(system, context.named(key_of(i) + "-address")),
                        std::make_shared<waiting_bytes>(how.waiting_bytes_max / how.workers)});
-  return {std::move(workers), how.signatures.verify, how.counted};
+  crypto_desk::sign_function sign_here;
+  if (how.in_place)
+    sign_here = [identity = *how.in_place, by = how.signatures](byte_view message) {
+      return to_bytes(by.sign(identity, message));
+    };
+  return {std::move(workers), how.signatures.verify, how.counted, std::move(sign_here)};
 }
 
 std::vector<child> workers(const crypto_desk& desk, const key_pair& identity, const options& how) {

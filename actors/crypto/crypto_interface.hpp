@@ -25,6 +25,8 @@ struct options {
   std::size_t seen_max = 16384; ///< remembered valid signatures, of all workers together
   scheme signatures = ed25519;
   std::shared_ptr<signature_counters> counted = std::make_shared<signature_counters>();
+  /// The node's key pair. With it, an actor signs and checks by itself while nothing waits.
+  std::optional<key_pair> in_place = {};
 };
 
 /// The desk with the workers' addresses. The workers are not running yet.

@@ -5,6 +5,7 @@
 #include "actors/peer/guarded_handler.hpp"
 #include "actors/peer/lane_handlers.hpp"
 #include "actors/peer/peers_shell_actor.hpp"
+#include "transport/address/either_transport.hpp"
 
 #include <algorithm>
 
@@ -123,7 +124,7 @@ void peers_shell::take(const connect& order) {
       if (const auto where = address.without_peer(); !where.empty())
         at.push_back(where);
     } else
-      unknown.push_back(address);
+      std::ranges::copy(ways_to(address), std::back_inserter(unknown));
   for (const auto& [who, addresses] : by_peer)
     keep(who, addresses);
   if (!unknown.empty()) {
@@ -131,6 +132,10 @@ void peers_shell::take(const connect& order) {
     memory_.kept_unknown = desk_.unknown();
   }
   drain();
+}
+
+std::vector<multiaddr> peers_shell::ways_to(const multiaddr& unknown) const {
+  return options_.tries_quic ? transport::with_quic(unknown) : std::vector{unknown};
 }
 
 void peers_shell::take(const reach& order) {

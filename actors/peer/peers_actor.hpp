@@ -70,6 +70,7 @@ struct peers_options {
   std::shared_ptr<peers_memory> memory = std::make_shared<peers_memory>();
   std::vector<transport::ip_network> local_networks = {}; ///< private networks that can be reached from here
   local_users trusted_users = local_users::all;
+  bool tries_quic = false; ///< A TCP address without a peer id is also dialled with QUIC.
 };
 
 constexpr std::size_t subscribers_max = 64; ///< of each kind

@@ -138,7 +138,7 @@ void peers_shell::take(const dial_missed& missed) {
 void peers_shell::take(const configure& order) {
   auto& configured = memory_.configured;
   for (const auto& gone : configured.keep_only(order.peers)) {
-    desk_.forget_unknown({gone.to});
+    desk_.forget_unknown(ways_to(gone.to));
     memory_.kept.erase(gone.who);
     memory_.found_by_address.erase(gone.who);
     let_go(gone.who);

@@ -17,9 +17,11 @@ public:
   bool take(std::size_t size) {
     if (waiting_.load(std::memory_order_relaxed) + size > most_)
       return false;
-    waiting_.fetch_add(size, std::memory_order_relaxed);
+    add(size);
     return true;
   }
+  /// Counts a message that is sent whatever the limit is.
+  void add(std::size_t size) { waiting_.fetch_add(size, std::memory_order_relaxed); }
   void give_back(std::size_t size) {
     auto now = waiting_.load(std::memory_order_relaxed);
     while (!waiting_.compare_exchange_weak(now, now - std::min(now, size), std::memory_order_relaxed))

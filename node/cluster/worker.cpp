@@ -117,11 +117,14 @@ expected<node_config, explained> config_of(const worker::options& with, const st
       origin != loaded->origins.end() && origin->second == "default")
     config.services[origin->first] = true;
   config.data = name.empty() ? "" : (with.folder / "nodes" / name).string();
-  if (!with.listen.empty())
-    config.listen = {with.listen};
-  else if (!with.address.empty() && loaded->origins.at("node.listen") == "default")
-    config.listen = {
-      fmt::format("/{}/{}/tcp/0", with.address.find(':') == std::string::npos ? "ip4" : "ip6", with.address)};
+  auto listen = with.listen;
+  if (listen.empty() && !with.address.empty() && loaded->origins.at("node.listen") == "default")
+    listen =
+      fmt::format("/{}/{}/tcp/0", with.address.find(':') == std::string::npos ? "ip4" : "ip6", with.address);
+  if (!listen.empty())
+    config.listen = {listen};
+  if (config.dial_quic && listen.ends_with("/tcp/0"))
+    config.listen.push_back(listen.substr(0, listen.rfind("/tcp/0")) + "/udp/0/quic-v1");
   return config;
 }
 

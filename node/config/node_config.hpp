@@ -16,7 +16,8 @@ namespace troupe {
 /// New members go to the end, as designated initialisers depend on the order.
 struct node_config {
   // [node]
-  std::vector<std::string> listen{"/ip4/127.0.0.1/tcp/0"}; ///< multiaddrs; port 0 = any free port
+  /// multiaddrs; port 0 = any free port
+  std::vector<std::string> listen{"/ip4/127.0.0.1/tcp/0", "/ip4/127.0.0.1/udp/0/quic-v1"};
   /// data directory; empty = PROGRAM-data with stored kinds, or else a new key and nothing stored
   std::string data;
   std::string key = "identity.key"; ///< key file, relative to `data`, or absolute

@@ -2,6 +2,7 @@
 #include "node/tree/front_actor.hpp"
 
 #include "actors/runtime/shell/proxy.hpp"
+#include "transport/address/either_transport.hpp"
 
 #include <fmt/format.h>
 
@@ -45,7 +46,9 @@ bool connected(self_pointer self, const address_table& addresses, const multiadd
   const auto& sessions = self->state.sessions;
   if (const auto who = to.peer())
     return sessions.contains(*who);
-  const auto there = [&](const peer_id& one) { return addresses.of(one) == to.text(); };
+  const auto there = [&](const peer_id& one) {
+    return std::ranges::count(transport::with_quic(to), addresses.of(one), &multiaddr::text) > 0;
+  };
   return std::any_of(sessions.begin(), sessions.end(), there);
 }
 
@@ -92,7 +95,7 @@ void on_reached(self_pointer self, const node_context& context, const peer::peer
     context.line(log_level::trace, "[P2P] Sent network msg successfully.");
     end_connects(self, {}, [&](const front_connect& one) {
       const auto wanted = one.to.peer();
-      return wanted ? *wanted == who : one.to == known.address;
+      return wanted ? *wanted == who : std::ranges::count(transport::with_quic(one.to), known.address) > 0;
     });
   });
 }

@@ -91,7 +91,8 @@ class Settings(NodesCase):
             f"node.announce = {[f'192.0.2.{n}:1' for n in range(17)]}": "at most 16",
             'node.listen = ["/ip4/127.0.0.1/udp/0"]': "quic-v1",
             'peers.allow = ["12D3KooWshort"]': "is no peer id, and as a file",
-            'node.announce = ["/ip4/192.0.2.7/udp/1/quic-v1"]': "node.listen has none",
+            'node.listen = ["/ip4/127.0.0.1/tcp/0"]\nnode.announce = ["/ip4/192.0.2.7/udp/1/quic-v1"]':
+                "node.listen has none",
             f'node.announce = ["/ip4/192.0.2.7/tcp/1/p2p/{self.start().id}"]': "the id of another node",
             'peers.deny_addresses = ["10.0.0.0/33"]': "is no network",
             'peers.local_networks = ["office"]': "is no network",
@@ -156,6 +157,18 @@ class Settings(NodesCase):
     def test_dialling_quic_can_be_turned_off(self):
         node = self.start_service("transport.dial_quic = false", "--peer", self.start(*QUIC).address)
         node.wait_for_line("(does not dial QUIC)")
+        self.assertNotRegex(node.log.read_text(), r"listening on \S+quic")
+
+    def test_a_node_listens_on_both_transports_by_default(self):
+        over_quic = self.start().wait_for_line(r"listening on (\S+quic-v1\S+)")
+        self.start("--peer", over_quic).wait_until("peers 2")
+
+    def test_host_and_port_find_a_node_that_has_only_quic(self):
+        port = self.start(*QUIC).address.split("/")[4]
+        self.start("--peer", f"127.0.0.1:{port}").wait_until("peers 2")
+        said = subprocess.run([TROUPE, "node", "--api", "off"], input=f"peer 127.0.0.1:{port}\npeers\n",
+                              capture_output=True, text=True, timeout=60, check=True)
+        self.assertIn(f"@/ip4/127.0.0.1/udp/{port}/quic-v1", said.stdout)
 
 
 class Quic(NodesCase):

@@ -108,7 +108,7 @@ private:
 TEST_CASE("service: a node says when it is ready, and when it ends", "[system][service]") {
   const manager systemd;
   node_process node{{}, systemd.starts()};
-  CHECK(systemd.next() == "READY=1\nSTATUS=listening on " + node.address());
+  CHECK(systemd.next().starts_with("READY=1\nSTATUS=listening on " + node.address() + " /ip4/127.0.0.1/udp/"));
   node.process().signal(SIGTERM);
   CHECK(systemd.next() == "STOPPING=1");
   REQUIRE(node.process().wait() == 0);

@@ -134,7 +134,10 @@ void dialler::missed(link_id by, const multiaddr& address, const transport_error
   if (!dial)
     return;
   // With several addresses, the user needs to know which one the error is about.
-  const bool is_ambiguous = dial->addresses.size() > 1;
+  const auto& first = dial->addresses.front();
+  const bool is_ambiguous = std::ranges::any_of(dial->addresses, [&](const dial_candidate& one) {
+    return one.at.host != first.at.host || one.at.port != first.at.port || one.relay != first.relay;
+  });
   dial->missed(
     by, {why.code, is_ambiguous ? why.detail + " (at " + address.text() + ")" : why.detail, why.is_refusal});
   advance(dial->request.id);

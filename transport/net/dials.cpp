@@ -73,8 +73,13 @@ void dial_in_progress::progressed(link_id connection, time_point now) {
 void dial_in_progress::missed(link_id connection, const transport_error& why) {
   const auto attempt = std::ranges::find(trying, connection, &dial_attempt::connection);
   next_at(attempt->kind) = {};
+  // Many networks drop UDP, so silence there says less than what another address has answered.
+  const bool says_less = attempt->kind == transport_kind::quic && !why.is_refusal &&
+                         weight(why.code) == weight(transport_errc::dial_failed) &&
+                         weight(last.code) == weight(why.code);
   trying.erase(attempt);
-  failed(why);
+  if (!says_less)
+    failed(why);
 }
 
 bool dial_in_progress::is_hopeless() const {

@@ -132,6 +132,29 @@ TEST_CASE("crypto: signs with the node's key", "[actor][crypto]") {
     REQUIRE(verify_ed25519(at.me.id(), bytes{static_cast<std::uint8_t>(id.value())}, made));
 }
 
+TEST_CASE("crypto: an actor signs and checks in place while nothing waits", "[actor][crypto]") {
+  scene at{{.in_place = key_of(7)}};
+  const auto most_waiting = [&] {
+    std::size_t most = 0;
+    for (; !at.on.idle(); at.on.run_one())
+      most = std::max(most, at.waiting());
+    return most;
+  };
+  post(at.user, sign{ticket{1}, bytes{1}});
+  CHECK(most_waiting() == 0);
+  CHECK(verify_ed25519(at.me.id(), bytes{1}, at.heard.signatures.at(ticket{1})));
+  post(at.user, ask{{at.order(2, bytes{2}, true)}});
+  CHECK(most_waiting() == 0);
+  // Of a batch, only the first is checked in place.
+  post(at.user, ask{{at.order(3, bytes(10, 3)), at.order(4, bytes(20, 4)), at.order(5, bytes(40, 5))}});
+  CHECK(most_waiting() == 60);
+  CHECK(at.heard.checks ==
+        std::map<ticket, bool>{{ticket{2}, false}, {ticket{3}, true}, {ticket{4}, true}, {ticket{5}, true}});
+  post(at.user, sign{ticket{6}, bytes(crypto_desk::in_place_bytes_max + 1)});
+  CHECK(most_waiting() == crypto_desk::in_place_bytes_max + 1);
+  CHECK(at.waiting() == 0);
+}
+
 TEST_CASE("crypto: at the limit of waiting bytes the requesting actor checks by itself", "[actor][crypto]") {
   scene at{{.workers = 1, .waiting_bytes_max = 64, .seen_max = 4}};
   std::vector<verify> orders;

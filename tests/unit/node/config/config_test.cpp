@@ -38,7 +38,8 @@ std::string repeated(std::string_view part, std::size_t times) {
 TEST_CASE("config: without sources every setting has its default", "[unit][config]") {
   const auto loaded = load_config({});
   REQUIRE(loaded);
-  REQUIRE(loaded->config.listen == std::vector<std::string>{"/ip4/127.0.0.1/tcp/0"});
+  REQUIRE(loaded->config.listen ==
+          std::vector<std::string>{"/ip4/127.0.0.1/tcp/0", "/ip4/127.0.0.1/udp/0/quic-v1"});
   REQUIRE(loaded->config.idle_timeout_inbound_s == 300);
   for (const auto& each : settings())
     REQUIRE(loaded->origins.at(std::string{each.key}) == "default");
