@@ -84,7 +84,7 @@ void group::file(answer<expected<std::string, explained>> done) const {
     [done, failed, rules = rules_](const brb::view_message& told) {
       if (told.now->founders.empty())
         return failed(std::string{brb::name(brb::brb_errc::no_group)});
-      done(group_file(rules, told.now->founders));
+      done(group_file(rules, told.now->founders, told.now->repairs));
     },
     failed);
 }

@@ -85,7 +85,9 @@ bool is_no_answer(const std::string& error) {
 }
 
 http_response failed_question_response(const explained& error) {
-  return is_no_answer(error.text) ? try_again_response(error.text) : failed_command_response(error.text);
+  return is_no_answer(error.text) || error.text.starts_with(brb::name(brb::brb_errc::not_following))
+           ? try_again_response(error.text)
+           : failed_command_response(error.text);
 }
 
 void serve_question(const group& of, command question, const http_reply& reply) {

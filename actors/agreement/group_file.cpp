@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/agreement/group_file.hpp"
 
+#include "actors/agreement/group/repairs.hpp"
 #include "messages/codec/peer_id_text.hpp"
 #include "messages/crypto/base64.hpp"
 
@@ -9,7 +10,8 @@
 
 namespace troupe::agreement {
 
-std::string group_file(const group_rules& rules, const std::set<peer_id>& founders) {
+std::string group_file(const group_rules& rules, const std::set<peer_id>& founders,
+                       const membership::repair_list& repairs) {
   const auto& type = rules.type;
   auto text = fmt::format("[node]\nnetwork = {}\n\n[agreement]\ntype = \"{}\"\n",
                           boost::json::serialize(boost::json::value(rules.network)), type.name);
@@ -23,6 +25,10 @@ std::string group_file(const group_rules& rules, const std::set<peer_id>& founde
   text += "founders = [\n";
   for (const auto& founder : founders)
     text += fmt::format("  \"{}\",\n", to_base58(founder));
+  if (!repairs.empty())
+    text += "]\nrepairs = [\n";
+  for (const auto& line : membership::lines_of(repairs))
+    text += fmt::format("  \"{}\",\n", line);
   return text + "]\n";
 }
 

@@ -2,6 +2,7 @@
 // Writes the file of a group: the settings that all its nodes need (docs/guides/replicated-data.md). Pure.
 #pragma once
 
+#include "actors/agreement/group/view.hpp"
 #include "actors/agreement/types/data_types.hpp"
 
 #include <set>
@@ -17,6 +18,7 @@ struct group_rules {
   std::size_t members_max = 0;
 };
 
-std::string group_file(const group_rules& rules, const std::set<peer_id>& founders);
+std::string group_file(const group_rules& rules, const std::set<peer_id>& founders,
+                       const membership::repair_list& repairs = {});
 
 } // namespace troupe::agreement

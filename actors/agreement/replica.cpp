@@ -10,6 +10,7 @@ namespace troupe::brb {
 
 replica::replica(const replica_part& shared) : replica_part(shared) {
   trust_founders();
+  make_listed_repairs();
   out_.push(members_changed{});
 }
 
@@ -23,6 +24,13 @@ void replica::trust_founders() {
   for (const auto& founder : options_.founders)
     if (!view_.is_member(founder))
       journal_.write(forced_promise{view_.gen, {join, founder}});
+}
+
+void replica::make_listed_repairs() {
+  for (const auto& [gen, changes] : options_.repairs)
+    for (const auto& change : changes)
+      if (!memory_.members.was_forced(gen, change)) // The operator may have undone it since.
+        voting_.write_forced(gen, change);
 }
 
 // ---- packets

@@ -51,6 +51,7 @@ public:
 
 private:
   void trust_founders();
+  void make_listed_repairs();
   void on_request(const peer_id& from, const send_ptr& what);
   void on_fragment(const peer_id& from, const fragment_ptr& what);
   void on_vector(const peer_id& from, const delivered_message& what);

@@ -54,6 +54,7 @@ private:
   void answer_followers();
   void flush();
   void serve(effect& next);
+  bool is_outsider() const;
   value_read read(const command& question) const;
 
   using outbox_shell::carry_out;
@@ -157,6 +158,8 @@ void replica_shell::expire_requests() {
 /// Returns false if the follower has to wait longer.
 bool replica_shell::try_answer(follower& waiting) const {
   auto page = operations_after(memory_, waiting.position);
+  if (page && is_outsider())
+    page = unexpected(brb_errc::not_following);
   if (page && page->is_empty() && out_.now() < waiting.deadline)
     return false;
   waiting.promised.deliver(operations_told{std::move(page)});
@@ -245,7 +248,19 @@ void replica_shell::receive(const peer::received& origin, const frame& incoming)
     out_.refuse(origin.from, decoded.error());
 }
 
+/// Whether this node has the file of a group, but has nothing from that group. Its empty value would be wrong.
+bool replica_shell::is_outsider() const {
+  const auto& now = memory_.members.view;
+  return !options_->founders.empty() && now.heard.empty() && !now.was_member(options_->self) &&
+         memory_.delivered().empty();
+}
+
 value_read replica_shell::read(const command& question) const {
+  if (is_outsider())
+    return {unexpected(fmt::format("{} (this node is no member, and no connected member lists it in "
+                                   "agreement.readers)",
+                                   name(brb_errc::not_following))),
+            {}};
   if (memory_.lost)
     return {unexpected(std::string{name(brb_errc::checkpoint_damaged)}), {}};
   const auto* set = dynamic_cast<const orswot::replica*>(memory_.value.get());

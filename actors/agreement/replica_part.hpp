@@ -32,8 +32,13 @@ protected:
     return view_.predecessors.contains(self_) && !memory_.has_settled && memory_.of(self_).last_locked() == 0;
   }
 
-  /// Whether the peer may fetch the group's votes and data.
-  bool may_read(const peer_id& who) const { return options_.readers.contains(who) || view_.is_invited(who); }
+  /// The last generation whose votes and data the peer may fetch. A former member gets nothing that has
+  /// happened since it left.
+  std::optional<generation> readable_until(const peer_id& who) const {
+    return options_.readers.contains(who) || view_.is_invited(who) ? view_.gen : view_.last_generation(who);
+  }
+  /// Whether the peer gets an answer at all, which may be empty.
+  bool may_ask(const peer_id& who) const { return readable_until(who) || view_.was_member(who); }
 
   /// Call it before a checkpoint is saved, which makes the memory and the log forget these slots.
   void keep_history(const delivered_vector& covered) const {

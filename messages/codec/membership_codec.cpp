@@ -335,7 +335,9 @@ digest consent_digest(std::string_view network, const group_id& group, const pee
 flat<wire::ConsentRequest> encode(const consent_request& what) {
   flatbuffers::FlatBufferBuilder builder;
   const auto group = to_wire(what.group);
-  builder.Finish(wire::CreateConsentRequest(builder, &group, what.first.value(), what.last.value()));
+  const auto repairs = to_wire(what.repairs.value_or(digest{}));
+  builder.Finish(wire::CreateConsentRequest(builder, &group, what.first.value(), what.last.value(),
+                                            what.repairs ? &repairs : nullptr));
   return flat<wire::ConsentRequest>::of(builder);
 }
 
@@ -348,7 +350,8 @@ flat<wire::ConsentAnswer> encode(const consent_answer& what) {
 }
 
 consent_request decode(const wire::ConsentRequest& frame) {
-  return {from_wire(*frame.group()), generation{frame.first()}, generation{frame.last()}};
+  return {from_wire(*frame.group()), generation{frame.first()}, generation{frame.last()},
+          frame.repairs() ? std::optional{from_wire(*frame.repairs())} : std::nullopt};
 }
 
 consent_answer decode(const wire::ConsentAnswer& frame) {

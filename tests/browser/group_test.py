@@ -26,6 +26,14 @@ class Page(GroupCase):
             browser.run("window.confirm = () => true; document.querySelector('#group-requests button').click()")
             browser.wait("document.querySelectorAll('#group-members tbody tr').length === 3")
 
+            new = self.start_with(ann.ask("group"), ann, bob)
+            self.meet(new, [ann, bob])
+            bob.ask(f"replace me {new.id}")
+            browser.wait("document.querySelector('#group-requests button')")
+            self.assertIn("replaces", browser.run("document.getElementById('group-requests').innerText"))
+            browser.run("document.querySelector('#group-requests button').click()")
+            browser.wait(f"document.getElementById('group-members').innerText.includes('{new.id}')")
+
 
 if __name__ == "__main__":
     if not find_chromium():

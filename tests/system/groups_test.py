@@ -22,6 +22,19 @@ class GroupCase(NodesCase):
             node.ask(*(f"trust {other.id}" for other in members))
         return members
 
+    def start_with(self, text, *peers):
+        settings = self.folder / f"{len(self.nodes)}.toml"
+        settings.write_text(text)
+        return self.start("--config", settings, *(word for peer in peers for word in ("--peer", peer.address)))
+
+    def meet(self, new, members):
+        def have_sessions():
+            for member in members:
+                peers = member.json("/api/v1/peers")["peers"]
+                self.assertIn(new.id, [each["peer"] for each in peers if each["session"]])
+
+        eventually(have_sessions)
+
     def restart(self, node, *flags):
         node.stop()
         return self.at_the_end.enter_context(Node(TROUPE, node.folder, *flags))
@@ -83,19 +96,6 @@ class Years(GroupCase):
         made = subprocess.run([TROUPE, "keygen", key], capture_output=True, text=True, check=True).stdout
         return f'[node]\nkey = "{key}"\n', made[made.index("12D3KooW") :][:52]
 
-    def start_with(self, text, *peers):
-        settings = self.folder / f"{len(self.nodes)}.toml"
-        settings.write_text(text)
-        return self.start("--config", settings, *(word for peer in peers for word in ("--peer", peer.address)))
-
-    def meet(self, new, members):
-        def have_sessions():
-            for member in members:
-                peers = member.json("/api/v1/peers")["peers"]
-                self.assertIn(new.id, [each["peer"] for each in peers if each["session"]])
-
-        eventually(have_sessions)
-
     def events(self, node, query="", **headers):
         connection = http.client.HTTPConnection(node.api, timeout=PATIENCE_S)
         self.addCleanup(connection.close)
@@ -152,8 +152,34 @@ class Years(GroupCase):
         expect(fetch(auditor.api, "GET", "/api/v1/agreement/operations?after=7")[0].status, 400)
         stranger = self.start_with(rules, *members)
         self.meet(stranger, members)
-        expect(stranger.ask("balance"), "{}")
+        self.assertIn("NotFollowing", stranger.ask("balance"))
+        for route in ("value", "operations"):
+            expect(fetch(stranger.api, "GET", f"/api/v1/agreement/{route}")[0].status, 503)
         self.assertIn("agreement.readers", stranger.ask("health"))
+
+    def test_a_group_of_two_goes_on_after_it_has_lost_a_member(self):
+        keys = [self.new_key(f"key{number}") for number in range(2)]
+        rules = f'[agreement]\ntype = "at2"\nopening_balance = 100\nfounders = {[key for _, key in keys]}\n'
+        ann = self.start_with(keys[0][0] + rules)
+        bob = self.start_with(keys[1][0] + rules, ann)
+        self.meet(bob, [ann])
+        for member in (ann, bob):
+            member.ask("open 100")
+            eventually(lambda member=member: expect(ann.ask(f"balance {member.id}"), "100"))
+        bob.stop()
+        ann.ask(f"untrust {bob.id}")
+        new = self.start_with(rules, ann)
+        self.meet(new, [ann])
+        self.assertIn("JoinWithoutConsent", ann.ask(f"replace {bob.id} {new.id}"))
+        new = self.start_with(ann.ask("group"), ann)
+        self.meet(new, [ann])
+        ann.ask(f"replace {bob.id} {new.id}")
+        eventually(lambda: expect(new.ask("balance me"), "100"))
+        new.ask(f"transfer {ann.id} 30")
+        eventually(lambda: expect(ann.ask("balance me"), "130"))
+        for node in (ann, new):
+            node.stop()
+        subprocess.run([TROUPE, "lab", "audit", ann.folder, new.folder], check=True, capture_output=True)
 
     def test_an_open_group_moves_to_approval_with_its_value(self):
         old = self.start(*OPEN)

@@ -49,7 +49,7 @@ void take(const run_spec& what, const brb_bench_options& options, taken& all) {
   const temporary_directory data;
   brb_group group{
     {what.algorithm == original_name ? broadcast_algorithm::original : broadcast_algorithm::troupe,
-     what.where, what.members, what.fsync ? data.path() : "", what.batch, what.op_bytes}};
+     what.where, what.members, what.fsync ? data.path() : "", what.batch, what.op_bytes, what.has_ids}};
   if (!group.ready())
     return add(all.full, {}, what.where);
   add(all.full, measure_load(group, 0, options.seconds), what.where);

@@ -27,7 +27,7 @@ namespace {
 
 member_options member_of(const brb_group::options& how, std::size_t which) {
   return {how.algorithm, how.data.empty() ? "" : fmt::format("{}/member-{}", how.data, which), how.batch,
-          how.op_bytes, how.members};
+          how.op_bytes, how.members, how.has_ids};
 }
 
 } // namespace

@@ -27,6 +27,7 @@ public:
     std::string data;
     std::uint64_t batch = 256;
     std::size_t op_bytes = 64;
+    bool has_ids = false;
   };
 
   explicit brb_group(const options& how);

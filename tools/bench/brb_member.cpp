@@ -4,6 +4,8 @@
 #include "actors/agreement/broadcast/batch_pacer.hpp"
 #include "messages/codec/register_codec.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <atomic>
 #include <cstdio>
@@ -40,6 +42,7 @@ brb_member::brb_member(runtime& on, const member_options& options) : options_(op
   with.config.services["agreement.type"] = "register";
   with.config.repl = false;
   with.config.services["agreement.batch_operations"] = options.batch;
+  with.config.services["agreement.ids_max"] = std::uint64_t{100'000'000};
   auto started = node::start(on, std::move(with));
   if (!started)
     throw std::runtime_error{started.error().text};
@@ -77,8 +80,12 @@ appetite brb_member::full_load() const {
 
 void brb_member::ask(std::size_t commands, std::function<void(std::size_t refused)> done) {
   const command one{"set", {std::string(options_.op_bytes - last_value::overhead, 'x')}};
+  std::vector<command> all(commands, one);
+  if (options_.has_ids)
+    for (auto& each : all) // as long as a UUID
+      each.id = fmt::format("{:036}", ids_++);
   group_->execute_all(
-    std::vector<command>(commands, one),
+    std::move(all),
     [done = std::move(done)](const std::vector<std::string>& errors) {
       const auto is_error = [](const std::string& error) { return !error.empty(); };
       static std::atomic_flag has_complained;

@@ -6,6 +6,7 @@
 #include "node/node.hpp"
 #include "tools/bench/group_member.hpp"
 
+#include <atomic>
 #include <memory>
 #include <optional>
 
@@ -31,6 +32,7 @@ public:
 
 private:
   member_options options_;
+  std::atomic<std::uint64_t> ids_{0};
   std::unique_ptr<node> node_;
   std::optional<agreement::group> group_;
 };

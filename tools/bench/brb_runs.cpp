@@ -21,6 +21,7 @@ const std::vector<run_spec> own_specs{
   {own_name, 7, 64, 1, true, apart},    {own_name, 16, 64, 256, true, apart},
   {own_name, 16, 64, 1, true, apart},   {own_name, 4, 64, 256, true, together},
   {own_name, 4, 64, 1, true, together}, {own_name, 4, 64, 1, false, together},
+  {own_name, 4, 64, 256, true, apart, true},
 };
 
 // The original has no batches and stores nothing.
@@ -65,7 +66,8 @@ json::value figure_of(const json::array& runs, const json::object& like, int loa
 
 json::object identity_of(const run_spec& what) {
   return {{"algorithm", what.algorithm}, {"n", what.members},   {"op_bytes", what.op_bytes},
-          {"batch", what.batch},         {"fsync", what.fsync}, {"placement", name_of(what.where)}};
+          {"batch", what.batch},         {"fsync", what.fsync}, {"placement", name_of(what.where)},
+          {"ids", what.has_ids}};
 }
 
 } // namespace
@@ -167,6 +169,11 @@ json::object limit_ratios(const json::array& runs, const signature_cost& cost, u
     ratios["signatures_allow_ops_s"] = allowed;
     ratios["unbatched_of_signatures"] = ops_s.as_double() / allowed;
   }
+  const auto batched_ops_s = [&](bool has_ids) {
+    return figure_of(runs, identity_of({own_name, 4, 64, 256, true, apart, has_ids}), 100, "ops_s");
+  };
+  if (const auto with = batched_ops_s(true), without = batched_ops_s(false); !with.is_null() && !without.is_null())
+    ratios["ids_of_plain"] = with.as_double() / without.as_double();
   const auto lone = figure_of(runs, unbatched, 10, "p50_ms");
   if (lone.is_null())
     return ratios;
@@ -187,6 +194,8 @@ std::string limit_ratios_text(const json::object& ratios) {
   if (ratios.contains("unbatched_of_signatures"))
     text += fmt::format("n=4, fsync, no batches: {:.2f} of the {:.0f} ops/s that the signatures allow\n",
                         number("unbatched_of_signatures"), number("signatures_allow_ops_s"));
+  if (ratios.contains("ids_of_plain"))
+    text += fmt::format("n=4, fsync, 64 B: with ids, {:.2f} of the rate without\n", number("ids_of_plain"));
   for (const std::string size : {"64", "256"})
     if (ratios.contains("light_p50_" + size) && ratios.contains("light_p99_" + size))
       text += fmt::format(
@@ -211,7 +220,8 @@ std::string table_of(const json::array& runs) {
       const bool unmeasured = !one.at("ops_s").is_null() && one.at(key).is_null();
       return unmeasured ? "-" : number_text(one.at(key), digits);
     };
-    text += fmt::format(fmt::runtime(row), word("algorithm"), word("placement"), whole("n"),
+    const auto algorithm = word("algorithm") + (one.at("ids").as_bool() ? "+ids" : "");
+    text += fmt::format(fmt::runtime(row), algorithm, word("placement"), whole("n"),
                         whole("op_bytes"), whole("batch"), one.at("fsync").as_bool() ? "yes" : "no",
                         whole("load_pct"), number("ops_s", 0), number("p50_ms", 2), number("p99_ms", 2),
                         number("messages_per_op", 2), number("signatures_per_op", 2), number("rss_mb", 0));

@@ -22,6 +22,7 @@ struct run_spec {
   std::uint64_t batch; ///< maximum operations per broadcast; 1 = no batches
   bool fsync;
   placement where;
+  bool has_ids = false; ///< Each operation has an id.
 };
 
 inline const std::string own_name = "troupe";

@@ -23,6 +23,7 @@ struct member_options {
   std::uint64_t batch = 256;
   std::size_t op_bytes = 64; ///< size of an encoded operation
   std::size_t members = 4;
+  bool has_ids = false; ///< Each operation has an id.
 };
 
 /// Counted since the member was started.

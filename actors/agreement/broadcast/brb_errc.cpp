@@ -41,6 +41,7 @@ std::string_view name(brb_errc code) {
     {ids_lost, "IdsLost"},
     {key_replaced, "KeyReplaced"},
     {bad_position, "BadPosition"},
+    {not_following, "NotFollowing"},
   };
   for (const auto& [known, text] : names)
     if (known == code)

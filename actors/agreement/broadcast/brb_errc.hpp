@@ -42,6 +42,7 @@ enum class brb_errc : std::uint8_t {
   ids_lost = 34,     ///< the record store has lost ids, so this one may be a repeat
   key_replaced = 35, ///< the group replaces this node's key, or has done so
   bad_position = 36, ///< not a position among the delivered operations of this group
+  not_following = 37, ///< this node is no member, and no member has told it the value
 };
 
 std::string_view name(brb_errc code);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/agreement/broadcast/deliveries.hpp"
 
-#include "actors/agreement/broadcast/certificate_check.hpp"
+#include "actors/agreement/broadcast/former_quorum.hpp"
 #include "actors/agreement/frame_texts.hpp"
 
 namespace troupe::brb {
@@ -25,12 +25,12 @@ void deliveries::on_certificate(const peer_id& from, const certificate_ptr& what
   if (!members)
     return park({from, what});
   auto checks = seals_to_verify(options_.network, *what, *members);
-  if (!checks)
+  if (!checks && !view_.repairs.contains(what->gen))
     return out_.refuse(from, checks.error());
-  verify_signatures({from, what}, *std::move(checks));
+  verify_signatures({from, what}, std::move(checks));
 }
 
-void deliveries::verify_signatures(const received& input, std::vector<signature_check> checks) {
+void deliveries::verify_signatures(const received& input, quorum_checks checks) {
   const auto& header = input.what->header;
   auto& open = windows_[header.source];
   auto whole = input.what;
@@ -39,13 +39,14 @@ void deliveries::verify_signatures(const received& input, std::vector<signature_
     completed->payload = held->payload;
     // The certificate is stored and passed on, so its signature on the header should be a verified one.
     const signature_check ours{header.source, header_digest(options_.network, header), held->seal};
-    if (completed->header_seal != held->seal &&
-        std::ranges::find(checks, ours.message, &signature_check::message) == checks.end() &&
+    if (checks && completed->header_seal != held->seal &&
+        std::ranges::find(*checks, ours.message, &signature_check::message) == checks->end() &&
         locks_.is_verified(header, input.what->gen, ours)) {
       completed->header_seal = held->seal;
-      checks = *seals_to_verify(options_.network, *completed, *view_.members_of(completed->gen));
+      checks = seals_to_verify(options_.network, *completed, *view_.members_of(completed->gen));
     }
-    std::erase_if(checks, [&](const auto& one) { return locks_.is_verified(header, input.what->gen, one); });
+    if (checks)
+      std::erase_if(*checks, [&](const auto& one) { return locks_.is_verified(header, input.what->gen, one); });
     whole = completed;
   } else if (whole->payload.empty() && input.from == header.source && fragments_.collects(header)) {
     open.without_payload[header.sequence] = input;
@@ -55,13 +56,18 @@ void deliveries::verify_signatures(const received& input, std::vector<signature_
     return out_.refuse(input.from, brb_errc::payload_missing);
   }
   open.verifying.insert(header.sequence);
-  out_.verify(checks, [this, from = input.from, whole](bool valid) {
+  const auto conclude = [this, from = input.from, whole](bool valid) {
     windows_[whole->header.source].verifying.erase(whole->header.sequence);
     if (valid)
       return accept({from, whole});
-    out_.refuse(from, brb_errc::proof_contains_invalid_signatures);
+    out_.refuse(from, false_quorum(view_, whole->gen));
     out_.push(behind{}); // the real one may have come meanwhile, and was taken for a repeat
-  });
+  };
+  const auto try_former = [this, from = input.from, whole, conclude](bool valid) {
+    valid ? conclude(true)
+          : verify_any(out_, former_seals(options_.network, *whole, whole->gen, view_, from), conclude);
+  };
+  checks ? out_.verify(*checks, try_former) : try_former(false);
 }
 
 void deliveries::accept(const received& input) {

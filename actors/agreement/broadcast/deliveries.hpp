@@ -4,6 +4,7 @@
 // docs/protocols/brb.md, Rules.
 #pragma once
 
+#include "actors/agreement/broadcast/certificate_check.hpp"
 #include "actors/agreement/broadcast/fragments.hpp"
 #include "actors/agreement/broadcast/locks.hpp"
 
@@ -41,7 +42,7 @@ private:
     fifo<received> backlog;       ///< the rest of one page
   };
 
-  void verify_signatures(const received& input, std::vector<signature_check> checks);
+  void verify_signatures(const received& input, quorum_checks checks);
   void accept(const received& input);
   void deliver_in_order(const peer_id& source);
   void park(const received& input);

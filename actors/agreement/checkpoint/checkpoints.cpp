@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/agreement/checkpoint/checkpoints.hpp"
 
-#include "actors/agreement/broadcast/certificate_check.hpp"
+#include "actors/agreement/broadcast/former_quorum.hpp"
 #include "actors/agreement/group/quorum.hpp"
 
 namespace troupe::brb {
@@ -171,7 +171,7 @@ void checkpoints::on_checkpoint(const peer_id& from, const checkpoint_ptr& proof
   out_.verify(*checks, [=, this](bool valid) {
     --verifying_;
     if (!valid)
-      return out_.refuse(from, brb_errc::proof_contains_invalid_signatures);
+      return out_.refuse(from, false_quorum(view_, proof->what.gen));
     if (!proven_ || covers(proof->what.delivered, proven_->what.delivered))
       proven_ = proof;
     install_if_reached();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/agreement/checkpoint/state_transfer.hpp"
 
-#include "actors/agreement/broadcast/certificate_check.hpp"
+#include "actors/agreement/broadcast/former_quorum.hpp"
 
 namespace troupe::brb {
 
@@ -30,7 +30,7 @@ void state_transfer::warn_if_lost() {
 }
 
 void state_transfer::on_request(const peer_id& from, const state_request& what) {
-  if (!may_read(from))
+  if (!may_ask(from))
     return out_.refuse(from, brb_errc::not_invited);
   requests_[from] = what;
   if (!serve_.running())
@@ -45,7 +45,8 @@ void state_transfer::send_part(const peer_id& member, const state_request& what)
   if (view_.is_member(member) || options_.readers.contains(member))
     served_[member] = served;
   release_.start(part_tries_max * part_timeout);
-  if (!is_wanted(served) || what.offset >= served.state->size())
+  if (!is_wanted(served) || readable_until(member) < served.proof->what.gen ||
+      what.offset >= served.state->size())
     return; // an older checkpoint; the peer's next page offers the present one
   const auto rest = byte_view{*served.state}.subspan(what.offset);
   out_.send(member, state_page{what.checkpoint, what.offset,
@@ -63,13 +64,16 @@ void state_transfer::on_offer(const peer_id& from, const checkpoint_ptr& what) {
   if (busy_ || !is_useful(*what) || !check_group(from, what->what.group) || !members)
     return;
   const auto checks = seals_to_verify(options_.network, *what, *members);
-  if (!checks)
+  auto lists = former_seals(options_.network, *what, what->what.gen, view_, from);
+  if (checks)
+    lists.insert(lists.begin(), *checks);
+  if (lists.empty())
     return out_.refuse(from, checks.error());
   busy_ = true;
-  out_.verify(*checks, [=, this](bool valid) {
+  verify_any(out_, std::move(lists), [=, this](bool valid) {
     busy_ = valid;
     if (!valid)
-      return out_.refuse(from, brb_errc::proof_contains_invalid_signatures);
+      return out_.refuse(from, false_quorum(view_, what->what.gen));
     download_ = {from, what, checkpoint_digest(options_.network, what->what)};
     request_part();
   });

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/agreement/group/consents.hpp"
 
+#include "actors/agreement/group/repairs.hpp"
+
 namespace troupe::membership {
 
 bool is_valid_in(const join_consent& consent, generation gen) {
@@ -22,7 +24,8 @@ std::optional<join_consent> consents::held(const peer_id& joiner) const {
 }
 
 void consents::ask(const peer_id& joiner, completion done) {
-  const consent_request what{*view_.group, view_.gen.next(), generation{view_.gen.value() + consent_window}};
+  const consent_request what{*view_.group, view_.gen.next(), generation{view_.gen.value() + consent_window},
+                             digest_of(view_.repairs)};
   if (!asking_.find(joiner))
     asking_.open(joiner, joiner, out_.now(), {what, {}});
   auto* open = asking_.find(joiner);
@@ -33,12 +36,16 @@ void consents::ask(const peer_id& joiner, completion done) {
   timeout_.start(*asking_.next_timeout(out_.now()));
 }
 
+bool consents::has_group_of(const consent_request& what) const {
+  return view_.group == what.group && digest_of(view_.repairs) == what.repairs;
+}
+
 void consents::on_request(const peer_id& sponsor, const consent_request& what) {
   if (!view_.group && options_.consents)
     out_.log(info, "[MBR] {} invites this node. To take part, type trust ID for each founder of its group",
              short_name(sponsor));
-  if (!options_.consents || view_.group == what.group || memory_.members.is_frozen() ||
-      early_.size() >= consents_max)
+  const bool has_other_group = view_.group != what.group && memory_.members.is_frozen();
+  if (!options_.consents || has_group_of(what) || has_other_group || early_.size() >= consents_max)
     return answer(sponsor, what);
   early_[sponsor] = what;
   if (!patience_.running())
@@ -46,8 +53,10 @@ void consents::on_request(const peer_id& sponsor, const consent_request& what) {
 }
 
 void consents::on_members_changed() {
+  if (std::exchange(held_for_, view_.repairs) != view_.repairs)
+    held_.clear();
   for (const auto& [sponsor, what] : std::exchange(early_, {}))
-    if (view_.group == what.group)
+    if (has_group_of(what))
       answer(sponsor, what);
     else
       early_[sponsor] = what;
@@ -55,11 +64,17 @@ void consents::on_members_changed() {
 
 void consents::answer(const peer_id& sponsor, const consent_request& what) {
   if (!options_.consents || !is_valid_in({what.first, what.last, {}}, what.first) ||
-      view_.group != what.group || view_.has_lost_promises || signing_ >= consents_max) {
+      !has_group_of(what) || view_.has_lost_promises || signing_ >= consents_max) {
+    if (view_.group == what.group && !has_group_of(what))
+      out_.log(info,
+               "[MBR] {} has had other trust and untrust commands than this node. To join, start this node "
+               "with the file that the command group prints there",
+               short_name(sponsor));
     out_.log(info, "[MBR] not consenting to join the group of {}", short_name(sponsor));
     return out_.send(sponsor, consent_answer{what.group, std::nullopt});
   }
   ++signing_;
+  memory_.members.view.has_consented = true;
   out_.sign(consent_digest(options_.network, what.group, self_, what.first, what.last),
             [=, this](const signature& seal) {
               --signing_;
@@ -78,8 +93,8 @@ void consents::on_answer(const peer_id& joiner, const consent_answer& what) {
   const signature_check check{joiner,
                               consent_digest(options_.network, what.group, joiner, asked.first, asked.last),
                               what.consent->seal};
-  out_.verify({&check, 1}, [=, this](bool valid) {
-    if (!valid)
+  out_.verify({&check, 1}, [=, this, repairs = asked.repairs](bool valid) {
+    if (!valid || repairs != digest_of(view_.repairs))
       return finish(joiner, membership_errc::join_without_consent);
     if (held_.size() >= consents_max && !held_.contains(joiner))
       held_.erase(held_.begin());

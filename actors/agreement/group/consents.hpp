@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // A join needs the joiner's signature. This machine asks joiners for it, and answers sponsors that ask us. A
-// node consents if its user allows that, and if it trusts the same founders, as it could not vote otherwise.
-// Pure; owned by the replica. See docs/protocols/membership.md.
+// node consents if its user allows that, and if it has the same founders and repairs, as it could not vote
+// otherwise. Pure; owned by the replica. See docs/protocols/membership.md.
 #pragma once
 
 #include "actors/agreement/replica_part.hpp"
@@ -45,6 +45,7 @@ private:
     bool answered = false; ///< the answer's signature is being verified
   };
 
+  bool has_group_of(const consent_request& what) const;
   void answer(const peer_id& sponsor, const consent_request& what);
   void finish(const peer_id& joiner, std::optional<membership_errc> wrong);
   void expire();
@@ -52,6 +53,7 @@ private:
   requests<peer_id, question> asking_{
     {.timeout = consent_timeout, .attempts_max = 1, .open_max = consents_max}};
   std::map<peer_id, join_consent> held_;
+  repair_list held_for_; ///< the repairs that those joiners know
   std::size_t signing_ = 0; ///< answers to sponsors
   std::map<peer_id, consent_request> early_; ///< by sponsor; they wait for `trust`
   brb::timer timeout_;

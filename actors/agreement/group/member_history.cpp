@@ -36,6 +36,7 @@ void member_history::force(generation gen, const reconfig& change) {
   }
   forced_[gen].erase(opposite);
   forced_[gen].insert(change);
+  ever_forced_.emplace(gen, change);
   update_members_from(gen);
   const auto& first = view.members.begin()->second;
   const auto group = first.empty() ? std::nullopt : std::optional{make_group_id(network_, first)};
@@ -44,6 +45,7 @@ void member_history::force(generation gen, const reconfig& change) {
   // At a start, a checkpoint freezes the group id before the log names the founders.
   if (view.group == group)
     view.founders = first;
+  update_repairs();
 }
 
 void member_history::decide(const signed_vote_ptr& vote) {
@@ -61,6 +63,7 @@ void member_history::decide(const signed_vote_ptr& vote) {
     if (!change.replaces.empty())
       view.predecessors.emplace(change.who, change.replaces);
   update_members_from(vote->gen);
+  update_repairs();
 }
 
 void member_history::freeze(const group_id& group) {
@@ -68,15 +71,34 @@ void member_history::freeze(const group_id& group) {
     view.group = group;
 }
 
+/// Empty for generation 0.
+std::set<peer_id> member_history::voted_members(generation gen) const {
+  const auto vote = view.history.find(gen);
+  if (vote == view.history.end())
+    return {};
+  auto members = std::prev(view.members.lower_bound(gen))->second;
+  apply_all(vote->second->changes, members);
+  return members;
+}
+
 // `first` is usually the current generation. Old logs may have a forced change after a later decision.
 void member_history::update_members_from(generation first) {
   for (auto at = view.members.lower_bound(first); at != view.members.end(); ++at) {
     auto& [gen, members] = *at;
-    members = at == view.members.begin() ? std::set<peer_id>{} : std::prev(at)->second;
-    if (const auto vote = view.history.find(gen); vote != view.history.end())
-      apply_all(vote->second->changes, members);
+    members = voted_members(gen);
     if (const auto forced = forced_.find(gen); forced != forced_.end())
       apply_all(forced->second, members); // after the vote, so that `untrust` can undo it
+  }
+}
+
+// Commands that have changed nothing are left out, so that all nodes with the same members get the same list.
+void member_history::update_repairs() {
+  view.repairs.clear();
+  for (const auto& [gen, changes] : forced_) {
+    const auto before = gen == generation{} ? view.founders : voted_members(gen);
+    for (const auto& change : changes)
+      if (gen > view.gen || before.contains(change.who) != (change.kind == change_kind::join))
+        view.repairs[gen].insert(change);
   }
 }
 

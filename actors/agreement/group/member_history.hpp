@@ -17,6 +17,8 @@ public:
   bool may_force(const reconfig& change) const;
   /// Changes a generation without a vote. In generation 0 it also changes the group id, until freeze().
   void force(generation gen, const reconfig& change);
+  /// Whether force() has ever been called with these arguments.
+  bool was_forced(generation gen, const reconfig& change) const { return ever_forced_.contains({gen, change}); }
   /// This node has voted on `gen`.
   void voted(generation gen) { is_voting_ = is_voting_ || gen == view.gen.next(); }
   /// The members before each forced change since this node first voted on the next generation. Earlier sets
@@ -31,13 +33,16 @@ public:
   membership::view view;
 
 private:
+  std::set<peer_id> voted_members(generation gen) const;
   void update_members_from(generation first);
+  void update_repairs();
 
   std::string network_;
   bool frozen_ = false;
   bool is_voting_ = false;
   std::set<std::set<peer_id>> former_voters_;
   std::map<generation, std::set<reconfig>> forced_;
+  std::set<std::pair<generation, reconfig>> ever_forced_;
 };
 
 } // namespace troupe::membership

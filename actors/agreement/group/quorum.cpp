@@ -11,4 +11,8 @@ bool is_quorum(std::size_t votes, std::size_t members) {
   return members > 0 && votes >= quorum(members);
 }
 
+std::size_t witnesses(std::size_t n) {
+  return n - quorum(n) + (n - 1) / 3 + 1;
+}
+
 } // namespace troupe::brb

@@ -5,6 +5,19 @@
 
 namespace troupe::membership {
 
+std::optional<generation> view::last_generation(const peer_id& who) const {
+  for (const auto& [each, all] : members | std::views::reverse)
+    if (all.contains(who))
+      return each;
+  return std::nullopt;
+}
+
+bool view::was_member(const peer_id& who) const {
+  return last_generation(who) || std::ranges::any_of(repairs, [&](const auto& one) {
+           return one.second.contains({change_kind::leave, who});
+         });
+}
+
 // Correct members vote for no circle of keys. The limits of both loops hold even if a quorum lies.
 
 std::vector<peer_id> view::earlier_keys(const peer_id& key) const {

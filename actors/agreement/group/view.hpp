@@ -10,6 +10,9 @@
 
 namespace troupe::membership {
 
+/// By generation, how `trust` and `untrust` have changed the founders, or the members that a vote decided.
+using repair_list = std::map<generation, std::set<reconfig>>;
+
 struct view {
   std::optional<group_id> group;                                          ///< none until somebody is trusted
   generation gen;                                                         ///< the current one
@@ -33,6 +36,8 @@ struct view {
   std::set<peer_id> silent = {};
   std::set<peer_id> heard = {}; ///< the connected peers that have told us what they have delivered
   std::map<peer_id, peer_id> predecessors = {}; ///< the key that each new key has replaced
+  repair_list repairs = {};   ///< A joiner also knows those of generations that it has not reached yet.
+  bool has_consented = false; ///< Since its start, this node has agreed to join.
 
   /// The members of the current generation.
   const std::set<peer_id>& voters() const { return members.at(gen); }
@@ -46,20 +51,20 @@ struct view {
     const auto* all = members_of(g);
     return all && all->contains(who);
   }
-  /// Whether it is a member of any generation.
-  bool was_member(const peer_id& who) const {
-    return std::any_of(members.rbegin(), members.rend(), [&](auto& one) { return one.second.contains(who); });
-  }
+  /// The last generation of which it is a member.
+  std::optional<generation> last_generation(const peer_id& who) const;
+  /// Whether it is a member of any generation, or was one until `untrust`.
+  bool was_member(const peer_id& who) const;
   bool is_voted_on(const reconfig& change) const {
     return std::ranges::any_of(in_progress, [&](const auto& vote) { return vote->changes.contains(change); });
   }
   /// Whether a vote for this change may pass although `trust` or `untrust` has made the change meanwhile.
   /// Other members may be locked on it, and would then refuse any other change.
   bool has_accepted(const reconfig& change) const { return is_voted_on(change) || forced.contains(change); }
-  /// Whether it may fetch the group's votes and data.
+  /// Whether it is a member, or a vote on its join is under way.
   bool is_invited(const peer_id& who) const {
     const auto joins = [&](const reconfig& one) { return one.kind == change_kind::join && one.who == who; };
-    return was_member(who) || std::ranges::any_of(in_progress, [&](auto& vote) {
+    return is_member(who) || std::ranges::any_of(in_progress, [&](auto& vote) {
              return std::ranges::any_of(vote->changes, joins);
            });
   }

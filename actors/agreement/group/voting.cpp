@@ -71,13 +71,17 @@ std::optional<membership_errc> voting::force(const reconfig& change) {
     return membership_errc::overloaded;
   out_.log(info, "[BRB] {} is forcing {} to {}", short_name(self_), short_name(change.who),
            change.kind == change_kind::join ? "join" : "leave");
+  write_forced(view_.gen, change);
+  out_.push(brb::members_changed{});
+  return std::nullopt;
+}
+
+void voting::write_forced(generation gen, const reconfig& change) {
   // If the settings name the founders, `trust` and `untrust` must not change the group id. An empty list of
   // approvals freezes that id, also after a restart.
   if (!options_.founders.empty() && !memory_.members.is_frozen())
     journal_.write(approved_promise{{*view_.group, {}}});
-  journal_.write(forced_promise{view_.gen, change});
-  out_.push(brb::members_changed{});
-  return std::nullopt;
+  journal_.write(forced_promise{gen, change});
 }
 
 std::optional<membership_errc> voting::check_proposal(const reconfig& change) const {

@@ -19,6 +19,8 @@ public:
 
   /// `trust` and `untrust`. Errors: not_an_actor, overloaded.
   std::optional<membership_errc> force(const reconfig& change);
+  /// Stores such a change of any generation, without checks.
+  void write_forced(generation gen, const reconfig& change);
   /// `join` and `leave`. `done` is called when the journal has our vote, or with the reason why there is
   /// none. In rounds, success may also mean that the change waits for its turn.
   void propose(const reconfig& change, const completion& done);

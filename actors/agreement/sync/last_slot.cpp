@@ -71,7 +71,7 @@ void last_slot::on_answer(const peer_id& from, const lock_answer_ptr& what) {
     verifying_.erase(from);
     if (is_valid)
       return on_promise_lost();
-    out_.refuse(from, brb_errc::signature);
+    imports_.refuse_answer(from);
     count_answers();
   });
 }

@@ -5,15 +5,6 @@
 
 namespace troupe::brb {
 
-namespace {
-
-/// This many answers include an honest member of every quorum, even if (n - 1) / 3 members lie.
-std::size_t witnesses(std::size_t n) {
-  return n - quorum(n) + (n - 1) / 3 + 1;
-}
-
-} // namespace
-
 void add_lock(std::vector<sealed_header>& to, const sealed_header& lock) {
   const auto same_slot =
     std::ranges::equal_range(to, lock.header.sequence, {}, [](auto& one) { return one.header.sequence; });
@@ -133,13 +124,18 @@ void lock_import::on_answer(const peer_id& from, const lock_answer_ptr& what) {
   open_.at(what->source).verifying.insert(from);
   out_.verify(*checks, [=, this](bool valid) {
     if (!valid)
-      out_.refuse(from, brb_errc::signature);
+      refuse_answer(from);
     const auto still = open_.find(what->source);
     if (still == open_.end() || !still->second.verifying.erase(from) || !valid || !is_wanted(from, *what))
       return;
     (what->gen == still->second.asked ? still->second.answers : still->second.second_hand)[from] = what;
     finish_if_complete(what->source);
   });
+}
+
+void lock_import::refuse_answer(const peer_id& from) const {
+  // The proof may be from before a repair. Once we have fetched its slot, the next answer needs no proof.
+  view_.repairs.empty() ? out_.refuse(from, brb_errc::signature) : out_.push(behind{from, false});
 }
 
 /// Locks need the source's signature. Deliveries that we have not made need a certificate or a checkpoint.

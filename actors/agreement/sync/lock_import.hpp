@@ -42,6 +42,8 @@ public:
   bool knew_enough_before(const peer_id& source, generation gen) const;
   /// The signatures that prove what an answer says.
   quorum_checks checks_of(const lock_answer& what) const;
+  /// Call it if one of those signatures is false.
+  void refuse_answer(const peer_id& from) const;
 
 private:
   struct question {

@@ -24,7 +24,7 @@ void page_server::on_request(const peer_id& from, const anti_entropy_request& wh
   if (!view_.group || (what.group != group_id{} && what.group != view_.group))
     return out_.push(refusal{from, view_.group ? brb_errc::foreign_group : brb_errc::no_group, {}, debug});
   log_handling(from);
-  if (!may_read(from))
+  if (!may_ask(from))
     return out_.refuse(from, brb_errc::not_invited);
   if (askers_.size() >= askers_max && !askers_.contains(from))
     return out_.refuse(from, brb_errc::overloaded);
@@ -45,7 +45,7 @@ void page_server::serve() {
       next = std::min(next, due);
       continue;
     }
-    auto page = page_for(*one.request);
+    auto page = page_for(peer, *one.request);
     one = {std::nullopt, end_of(page), now, std::max(one.paid_until, now) + page_interval};
     journal_.send_when_synced(peer, std::move(page)); // it may contain a new vote of ours
   }
@@ -53,8 +53,11 @@ void page_server::serve() {
     later_.start(next - now);
 }
 
-anti_entropy_page page_server::page_for(const anti_entropy_request& asked) const {
+anti_entropy_page page_server::page_for(const peer_id& peer, const anti_entropy_request& asked) const {
   anti_entropy_page page{*view_.group, {}, {}, false, {}};
+  const auto until = readable_until(peer);
+  if (!until)
+    return page;
   std::size_t size = 0;
   const auto add = [&](auto& list, std::size_t count_max, const auto& item) {
     page.more = page.more || list.size() >= count_max || size >= page_bytes_max;
@@ -64,22 +67,29 @@ anti_entropy_page page_server::page_for(const anti_entropy_request& asked) const
     }
   };
   for (auto decided = view_.history.upper_bound(asked.gen); decided != view_.history.end(); ++decided)
-    add(page.votes, page_votes_max, decided->second);
-  for (const auto& vote : view_.in_progress)
-    add(page.votes, page_votes_max, vote);
+    if (decided->first <= until->next())
+      add(page.votes, page_votes_max, decided->second);
+  if (until == view_.gen)
+    for (const auto& vote : view_.in_progress)
+      add(page.votes, page_votes_max, vote);
 
-  const bool needs_checkpoint = (asked.wants_checkpoint && memory_.checkpoint.proof) ||
-                                std::ranges::any_of(memory_.sources, [&](auto& one) {
-                                  return at(asked.delivered, one.first) < one.second.forgotten;
-                                });
-  if (needs_checkpoint && asked.gen >= view_.gen)
-    page.checkpoint = memory_.checkpoint.proof;
+  const auto& base = memory_.checkpoint.proof;
+  const bool needs_checkpoint = base && base->what.gen <= *until &&
+                                (asked.wants_checkpoint || std::ranges::any_of(memory_.sources, [&](auto& one) {
+                                   return at(asked.delivered, one.first) < one.second.forgotten;
+                                 }));
+  if (needs_checkpoint && asked.gen >= *until)
+    page.checkpoint = base;
   else if (needs_checkpoint)
     page.more = true; // votes first: without them, the peer does not know the checkpoint's signers
   else
     for (const auto& [id, source] : memory_.sources)
-      for (auto has = at(asked.delivered, id); has < source.delivered() && !page.more; ++has)
-        add(page.certificates, page_certificates_max, source.certificate_of(has + 1));
+      for (auto has = at(asked.delivered, id); has < source.delivered() && !page.more; ++has) {
+        const auto next = source.certificate_of(has + 1);
+        if (!next || next->gen > *until)
+          break;
+        add(page.certificates, page_certificates_max, next);
+      }
   return page;
 }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Answers anti-entropy requests with the votes and certificates that the peer lacks, or with our checkpoint
-// if those are forgotten. Only members of any generation, joiners under vote and listed readers are answered.
-// Each gets one page at a time, at a limited rate. Pure; owned by the replica. See docs/protocols/brb.md,
-// Rules.
+// if those are forgotten. Only members, joiners under vote and listed readers are answered, and former members
+// for their own time. Each gets one page at a time, at a limited rate. Pure; owned by the replica. See
+// docs/protocols/brb.md, Rules.
 #pragma once
 
 #include "actors/agreement/sync/anti_entropy.hpp"
@@ -33,7 +33,7 @@ private:
   };
 
   void serve();
-  anti_entropy_page page_for(const anti_entropy_request& asked) const;
+  anti_entropy_page page_for(const peer_id& peer, const anti_entropy_request& asked) const;
 
   std::map<peer_id, asker> askers_;
   timer later_;

@@ -2,6 +2,7 @@
 #include "tools/lab/audit/audit.hpp"
 
 #include "actors/agreement/broadcast/certificate_check.hpp"
+#include "actors/agreement/group/repairs.hpp"
 #include "actors/agreement/checkpoint/checkpoint_records.hpp"
 #include "actors/agreement/checkpoint/recovery.hpp"
 #include "actors/agreement/types/data_types.hpp"
@@ -76,6 +77,9 @@ decoded_node decode(const stored_node& from, const std::string& network,
     }
   }
   add_electorates();
+  // A later member has the repairs in its log before the operations that preceded them.
+  for (const auto& [g, changes] : result.group.repairs)
+    result.electorates[g].insert_range(membership::former_members(result.group, g));
   return result;
 }
 

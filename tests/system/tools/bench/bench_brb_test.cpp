@@ -50,13 +50,13 @@ TEST_CASE("bench brb: the JSON has all keys, and every run has its figures", "[s
     REQUIRE(report.at(key).is_null());
   for (const auto* key : {"sign_us", "verify_us"})
     REQUIRE(report.at(key).to_number<double>() > 0);
-  REQUIRE(report.at("ratios").as_object().size() == 7);
+  REQUIRE(report.at("ratios").as_object().size() == 8);
   bool processes = false;
   bool one = false;
   for (const auto& value : report.at("runs").as_array()) {
     const auto& run = value.as_object();
     CAPTURE(json::serialize(run));
-    REQUIRE(run.size() == 14);
+    REQUIRE(run.size() == 15);
     REQUIRE(run.at("algorithm") == "troupe");
     REQUIRE(run.at("n").to_number<int>() == 4);
     REQUIRE(run.at("samples").to_number<int>() == 1);

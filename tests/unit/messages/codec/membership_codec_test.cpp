@@ -83,7 +83,9 @@ TEST_CASE("membership codec: only a proposed join carries a consent", "[unit][me
 }
 
 TEST_CASE("membership codec: consent frames survive encoding", "[unit][messages]") {
-  const consent_request asked{by.group(), generation{3}, generation{9}};
+  const consent_request asked{by.group(), generation{3}, generation{9}, sha256(as_bytes("repairs"))};
+  CHECK(decode(*encode(asked)).repairs == asked.repairs);
+  CHECK_FALSE(decode(*encode(consent_request{})).repairs);
   const auto request = decode(*encode(asked));
   CHECK((request.group == asked.group && request.first == asked.first && request.last == asked.last));
   const consent_answer given{by.group(), consent_by(actor_number(4), by.group())};

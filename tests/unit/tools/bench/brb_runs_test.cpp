@@ -83,9 +83,9 @@ TEST_CASE("brb runs: latencies of all members are one sample", "[unit][bench]") 
 TEST_CASE("brb runs: a report has all keys in order and null for missing figures", "[unit][bench]") {
   const auto report = report_of(rival, with_ops(800), 100);
   REQUIRE(keys_of(report) == std::vector<std::string>{"algorithm", "n", "op_bytes", "batch", "fsync",
-                                                      "placement", "load_pct", "ops_s", "p50_ms", "p99_ms",
-                                                      "messages_per_op", "signatures_per_op", "rss_mb",
-                                                      "samples"});
+                                                      "placement", "ids", "load_pct", "ops_s", "p50_ms",
+                                                      "p99_ms", "messages_per_op", "signatures_per_op",
+                                                      "rss_mb", "samples"});
   REQUIRE(report.at("algorithm") == "brb-1.0.10");
   REQUIRE(report.at("placement") == "processes");
   REQUIRE(report.at("fsync") == false);
@@ -170,7 +170,7 @@ TEST_CASE("brb runs: the ratios compare with a lone operation and with the signa
   CHECK_THAT(limit_ratios_text(ratios),
              Catch::Contains("0.75 of the 2000") && Catch::Contains("p50 2.5 and p99 6.0"));
   CHECK(limit_ratios({}, {25, 100}, 2).empty());
-  CHECK(std::ranges::count_if(specs_of({}, {}, true), is_for_ratios) == 3);
+  CHECK(std::ranges::count_if(specs_of({}, {}, true), is_for_ratios) == 4);
 }
 
 } // namespace brb_runs_test

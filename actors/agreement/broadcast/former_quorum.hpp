@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// A certificate or checkpoint from before a repair names its signers by their places among other members. A
+// node that comes later still has to verify it. Pure. See docs/protocols/membership.md, Repairs.
+#pragma once
+
+#include "actors/agreement/broadcast/certificate_check.hpp"
+#include "actors/agreement/group/repairs.hpp"
+#include "actors/agreement/outbox.hpp"
+
+namespace troupe::brb {
+
+using signature_lists = std::vector<std::vector<signature_check>>;
+
+/// Whether these signers, a quorum of `former`, still count now that the generation has `members`.
+bool still_counts(const std::vector<signature_check>& signers, const std::set<peer_id>& former,
+                  const std::set<peer_id>& members);
+
+/// The signatures to verify for each set of members that `gen` may have had before its repairs. Only a member
+/// may show such a proof, or the nodes that `untrust` has removed could make their own.
+template <class Proof>
+signature_lists former_seals(std::string_view network, const Proof& proof, generation gen,
+                             const membership::view& now, const peer_id& from) {
+  signature_lists all;
+  if (!now.is_member(from))
+    return all;
+  for (const auto& former : membership::former_members(now, gen))
+    if (auto checks = seals_to_verify(network, proof, former);
+        checks && still_counts(*checks, former, *now.members_of(gen)))
+      all.push_back(*std::move(checks));
+  return all;
+}
+
+/// Why a proof is refused that no list has verified. After a repair, its sender need not have lied.
+inline brb_errc false_quorum(const membership::view& now, generation gen) {
+  return now.repairs.contains(gen) ? brb_errc::not_enough_signatures_to_form_quorum
+                                   : brb_errc::proof_contains_invalid_signatures;
+}
+
+/// `then` is told whether one of the lists is valid.
+void verify_any(outbox& out, signature_lists lists, std::function<void(bool valid)> then);
+
+} // namespace troupe::brb
