@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/agreement/agreement_interface.hpp"
 
+#include "actors/agreement/group/repairs.hpp"
+
 #include <fmt/format.h>
 
 namespace troupe::agreement {
@@ -84,7 +86,7 @@ void group::file(answer<expected<std::string, explained>> done) const {
     [done, failed, rules = rules_](const brb::view_message& told) {
       if (told.now->founders.empty())
         return failed(std::string{brb::name(brb::brb_errc::no_group)});
-      done(group_file(rules, told.now->founders, told.now->repairs));
+      done(group_file(rules, told.now->founders, membership::commands_of(*told.now)));
     },
     failed);
 }

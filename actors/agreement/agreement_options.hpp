@@ -40,7 +40,7 @@ struct agreement_options {
   /// Changes that this node approves without a command, as soon as another member asks for them.
   std::set<membership::reconfig> approved_in_advance = {};
   std::set<peer_id> founders = {}; ///< The node trusts exactly these, unless it has a group for good.
-  membership::repair_list repairs = {}; ///< The node makes each of these once. They need `founders`.
+  membership::repair_commands repairs = {}; ///< The node makes each of these once. They need `founders`.
   std::set<peer_id> readers = {};  ///< They may follow the group through this node.
   history_limits history = {};
 

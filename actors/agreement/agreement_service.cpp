@@ -69,7 +69,7 @@ brb::agreement_options options_of(const service_links& links, const section_valu
     for (const auto& who : nodes_in(with, key).value_or(std::set<peer_id>{}))
       options.approved_in_advance.insert({kind, who});
   options.founders = nodes_in(with, "founders").value_or(std::set<peer_id>{});
-  options.repairs = repairs_in(with).value_or(membership::repair_list{});
+  options.repairs = repairs_in(with).value_or(membership::repair_commands{});
   options.readers = nodes_in(with, "readers").value_or(std::set<peer_id>{});
   options.history = {with.number("keep_operations_bytes"),
                      std::chrono::seconds{with.number("keep_operations_s")}};

@@ -21,7 +21,7 @@ known_data_type split_rules(std::string_view name);
 /// A rule that the settings leave out is that of `kept`, the name_with_rules() of the node's group so far.
 known_data_type type_of(const section_values& with, const own_type& own, std::string_view kept);
 expected<std::set<peer_id>, explained> nodes_in(const section_values& with, std::string_view key);
-expected<membership::repair_list, explained> repairs_in(const section_values& with);
+expected<membership::repair_commands, explained> repairs_in(const section_values& with);
 
 /// The checks that need no data directory.
 expected<void, explained> check_rules(const section_values& with);

@@ -11,7 +11,7 @@
 namespace troupe::agreement {
 
 std::string group_file(const group_rules& rules, const std::set<peer_id>& founders,
-                       const membership::repair_list& repairs) {
+                       const membership::repair_commands& repairs) {
   const auto& type = rules.type;
   auto text = fmt::format("[node]\nnetwork = {}\n\n[agreement]\ntype = \"{}\"\n",
                           boost::json::serialize(boost::json::value(rules.network)), type.name);

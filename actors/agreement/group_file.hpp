@@ -19,6 +19,6 @@ struct group_rules {
 };
 
 std::string group_file(const group_rules& rules, const std::set<peer_id>& founders,
-                       const membership::repair_list& repairs = {});
+                       const membership::repair_commands& repairs = {});
 
 } // namespace troupe::agreement

@@ -27,10 +27,9 @@ void replica::trust_founders() {
 }
 
 void replica::make_listed_repairs() {
-  for (const auto& [gen, changes] : options_.repairs)
-    for (const auto& change : changes)
-      if (!memory_.members.was_forced(gen, change)) // The operator may have undone it since.
-        voting_.write_forced(gen, change);
+  for (const auto& [gen, change] : options_.repairs)
+    if (!memory_.members.was_forced(gen, change)) // The operator may have undone it since.
+      voting_.write_forced(gen, change);
 }
 
 // ---- packets
@@ -56,7 +55,9 @@ void replica::on_packet(const peer_id& from, const packet& what) {
                [&](const delivered_message& one) { on_vector(from, one); },
                [&](const anti_entropy_request& one) {
                  page_server_.on_request(from, one);
-                 totality_.tell_again(from); // it may have restarted
+                 // It may have restarted. A former member would only ask again for what it cannot get.
+                 if (readable_until(from) == view_.gen)
+                   totality_.tell_again(from);
                },
                [&](const anti_entropy_page& one) { on_page(from, one); },
                [&](const checkpoint_vote& one) { checkpoints_.on_vote(from, one); },
@@ -106,7 +107,9 @@ void replica::on_vector(const peer_id& from, const delivered_message& what) {
     return;
   presence_.on_heard(from);
   // Members only help each other, so a reader fetches for itself.
-  if (!view_.is_member(self_) && !memory_.has_delivered(what.delivered))
+  if (memory_.has_delivered(what.delivered))
+    memory_.members.view.has_caught_up = true;
+  else if (!view_.is_member(self_))
     anti_entropy_.on_behind({from, false});
   last_slot_.ask(from); // It may have refused our question before it had this group.
   if (const auto wrong = operations_.check(what.delivered))

@@ -251,14 +251,14 @@ void replica_shell::receive(const peer::received& origin, const frame& incoming)
 /// Whether this node has the file of a group, but has nothing from that group. Its empty value would be wrong.
 bool replica_shell::is_outsider() const {
   const auto& now = memory_.members.view;
-  return !options_->founders.empty() && now.heard.empty() && !now.was_member(options_->self) &&
+  return !options_->founders.empty() && !now.has_caught_up && !now.was_member(options_->self) &&
          memory_.delivered().empty();
 }
 
 value_read replica_shell::read(const command& question) const {
   if (is_outsider())
-    return {unexpected(fmt::format("{} (this node is no member, and no connected member lists it in "
-                                   "agreement.readers)",
+    return {unexpected(fmt::format("{} (this node is no member, and has nothing from the group yet: a connected "
+                                   "member must list it in agreement.readers)",
                                    name(brb_errc::not_following))),
             {}};
   if (memory_.lost)

@@ -105,8 +105,8 @@ private:
   /// Asks where the peer is now, if anybody can tell. Its address comes as `located`.
   bool search(const peer_id& who);
   /// Those of addresses from strangers that may be dialled.
-  std::vector<multiaddr> ways_to(const multiaddr& unknown) const;
   std::vector<multiaddr> usable(const std::vector<multiaddr>& addresses) const;
+  std::vector<multiaddr> ways_to(const multiaddr& unknown) const;
   void fail_streams(const peer_id& who, transport::transport_errc why);
   void fail(const open_stream& order, transport::transport_errc why);
 

@@ -163,6 +163,13 @@ class Settings(NodesCase):
         over_quic = self.start().wait_for_line(r"listening on (\S+quic-v1\S+)")
         self.start("--peer", over_quic).wait_until("peers 2")
 
+    def test_a_node_gives_up_its_own_address(self):
+        first = self.start()
+        first.stop()
+        port = first.address.split("/")[4]
+        node = self.start("--listen", f"/ip4/127.0.0.1/tcp/{port}", "--peer", f"127.0.0.1:{port}")
+        node.wait_for_line("(it leads to ourselves)")
+
     def test_host_and_port_find_a_node_that_has_only_quic(self):
         port = self.start(*QUIC).address.split("/")[4]
         self.start("--peer", f"127.0.0.1:{port}").wait_until("peers 2")

@@ -76,7 +76,7 @@ void dial_in_progress::missed(link_id connection, const transport_error& why) {
   // Many networks drop UDP, so silence there says less than what another address has answered.
   const bool says_less = attempt->kind == transport_kind::quic && !why.is_refusal &&
                          weight(why.code) == weight(transport_errc::dial_failed) &&
-                         weight(last.code) == weight(why.code);
+                         (weight(last.code) == weight(why.code) || last.code == transport_errc::self_dial);
   trying.erase(attempt);
   if (!says_less)
     failed(why);

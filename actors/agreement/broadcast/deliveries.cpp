@@ -25,7 +25,7 @@ void deliveries::on_certificate(const peer_id& from, const certificate_ptr& what
   if (!members)
     return park({from, what});
   auto checks = seals_to_verify(options_.network, *what, *members);
-  if (!checks && !view_.repairs.contains(what->gen))
+  if (!checks && !view_.was_repaired(what->gen))
     return out_.refuse(from, checks.error());
   verify_signatures({from, what}, std::move(checks));
 }
@@ -60,7 +60,7 @@ void deliveries::verify_signatures(const received& input, quorum_checks checks) 
     windows_[whole->header.source].verifying.erase(whole->header.sequence);
     if (valid)
       return accept({from, whole});
-    out_.refuse(from, false_quorum(view_, whole->gen));
+    out_.refuse(from, false_quorum(view_, whole->gen, from));
     out_.push(behind{}); // the real one may have come meanwhile, and was taken for a repeat
   };
   const auto try_former = [this, from = input.from, whole, conclude](bool valid) {

@@ -10,7 +10,7 @@ bool still_counts(const std::vector<signature_check>& signers, const std::set<pe
   // After `trust`, the few who were a quorum before must not go on deciding alone.
   const auto staying =
     std::ranges::count_if(signers, [&](const signature_check& one) { return members.contains(one.signer); });
-  return std::ranges::includes(former, members) || std::cmp_greater_equal(staying, witnesses(members.size()));
+  return former.size() >= members.size() || std::cmp_greater_equal(staying, witnesses(members.size()));
 }
 
 void verify_any(outbox& out, signature_lists lists, std::function<void(bool valid)> then) {

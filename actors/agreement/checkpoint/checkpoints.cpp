@@ -171,7 +171,7 @@ void checkpoints::on_checkpoint(const peer_id& from, const checkpoint_ptr& proof
   out_.verify(*checks, [=, this](bool valid) {
     --verifying_;
     if (!valid)
-      return out_.refuse(from, false_quorum(view_, proof->what.gen));
+      return out_.refuse(from, false_quorum(view_, proof->what.gen, from));
     if (!proven_ || covers(proof->what.delivered, proven_->what.delivered))
       proven_ = proof;
     install_if_reached();

@@ -73,7 +73,7 @@ void state_transfer::on_offer(const peer_id& from, const checkpoint_ptr& what) {
   verify_any(out_, std::move(lists), [=, this](bool valid) {
     busy_ = valid;
     if (!valid)
-      return out_.refuse(from, false_quorum(view_, what->what.gen));
+      return out_.refuse(from, false_quorum(view_, what->what.gen, from));
     download_ = {from, what, checkpoint_digest(options_.network, what->what)};
     request_part();
   });

@@ -26,7 +26,7 @@ bool member_history::may_force(const reconfig& change) const {
 
 void member_history::force(generation gen, const reconfig& change) {
   const bool joins = change.kind == change_kind::join;
-  const reconfig opposite{joins ? change_kind::leave : change_kind::join, change.who};
+  const auto opposite = opposite_of(change);
   if (gen == view.gen) {
     if (is_voting_)
       former_voters_.insert(view.voters());
@@ -36,7 +36,8 @@ void member_history::force(generation gen, const reconfig& change) {
   }
   forced_[gen].erase(opposite);
   forced_[gen].insert(change);
-  ever_forced_.emplace(gen, change);
+  if (frozen_ && !view.founders.empty())
+    ever_forced_.emplace(gen, change);
   update_members_from(gen);
   const auto& first = view.members.begin()->second;
   const auto group = first.empty() ? std::nullopt : std::optional{make_group_id(network_, first)};
@@ -81,7 +82,7 @@ std::set<peer_id> member_history::voted_members(generation gen) const {
   return members;
 }
 
-// `first` is usually the current generation. Old logs may have a forced change after a later decision.
+// `first` is usually the current generation. The file of the group, or an old log, may repair an earlier one.
 void member_history::update_members_from(generation first) {
   for (auto at = view.members.lower_bound(first); at != view.members.end(); ++at) {
     auto& [gen, members] = *at;
@@ -94,11 +95,17 @@ void member_history::update_members_from(generation first) {
 // Commands that have changed nothing are left out, so that all nodes with the same members get the same list.
 void member_history::update_repairs() {
   view.repairs.clear();
+  view.undone.clear();
   for (const auto& [gen, changes] : forced_) {
     const auto before = gen == generation{} ? view.founders : voted_members(gen);
-    for (const auto& change : changes)
-      if (gen > view.gen || before.contains(change.who) != (change.kind == change_kind::join))
+    for (const auto& change : changes) {
+      const bool has_opposite = was_forced(gen, opposite_of(change));
+      // Commands for a later generation come from a file, which only lists those that did something.
+      if (gen > view.gen ? !has_opposite : before.contains(change.who) != (change.kind == change_kind::join))
         view.repairs[gen].insert(change);
+      else if (has_opposite)
+        view.undone[gen].insert(opposite_of(change));
+    }
   }
 }
 

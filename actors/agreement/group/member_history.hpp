@@ -17,7 +17,7 @@ public:
   bool may_force(const reconfig& change) const;
   /// Changes a generation without a vote. In generation 0 it also changes the group id, until freeze().
   void force(generation gen, const reconfig& change);
-  /// Whether force() has ever been called with these arguments.
+  /// Whether force() has ever been called with these arguments, after the founders were fixed.
   bool was_forced(generation gen, const reconfig& change) const { return ever_forced_.contains({gen, change}); }
   /// This node has voted on `gen`.
   void voted(generation gen) { is_voting_ = is_voting_ || gen == view.gen.next(); }

@@ -16,8 +16,10 @@ std::optional<digest> digest_of(const repair_list& all);
 /// The other sets of members that a generation may have had, as the order of its repairs is not known.
 std::vector<std::set<peer_id>> former_members(const view& now, generation gen);
 
-/// One line for each repair, such as "3 untrust 12D3KooW..".
-std::vector<std::string> lines_of(const repair_list& all);
+/// The commands that give another node the same repairs, the undone ones included.
+repair_commands commands_of(const view& now);
+/// One line for each command, such as "3 untrust 12D3KooW..".
+std::vector<std::string> lines_of(const repair_commands& all);
 std::optional<std::pair<generation, reconfig>> parse_repair(std::string_view line);
 
 } // namespace troupe::membership

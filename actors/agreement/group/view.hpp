@@ -12,6 +12,12 @@ namespace troupe::membership {
 
 /// By generation, how `trust` and `untrust` have changed the founders, or the members that a vote decided.
 using repair_list = std::map<generation, std::set<reconfig>>;
+/// `trust` and `untrust` commands in their order, each with its generation.
+using repair_commands = std::vector<std::pair<generation, reconfig>>;
+
+inline reconfig opposite_of(const reconfig& change) {
+  return {change.kind == change_kind::join ? change_kind::leave : change_kind::join, change.who};
+}
 
 struct view {
   std::optional<group_id> group;                                          ///< none until somebody is trusted
@@ -37,7 +43,9 @@ struct view {
   std::set<peer_id> heard = {}; ///< the connected peers that have told us what they have delivered
   std::map<peer_id, peer_id> predecessors = {}; ///< the key that each new key has replaced
   repair_list repairs = {};   ///< A joiner also knows those of generations that it has not reached yet.
+  repair_list undone = {};    ///< the repairs that the opposite command has ended
   bool has_consented = false; ///< Since its start, this node has agreed to join.
+  bool has_caught_up = false; ///< Since its start, this node has once had all that a peer had delivered.
 
   /// The members of the current generation.
   const std::set<peer_id>& voters() const { return members.at(gen); }
@@ -55,6 +63,7 @@ struct view {
   std::optional<generation> last_generation(const peer_id& who) const;
   /// Whether it is a member of any generation, or was one until `untrust`.
   bool was_member(const peer_id& who) const;
+  bool was_repaired(generation g) const { return repairs.contains(g) || undone.contains(g); }
   bool is_voted_on(const reconfig& change) const {
     return std::ranges::any_of(in_progress, [&](const auto& vote) { return vote->changes.contains(change); });
   }

@@ -42,7 +42,7 @@ public:
   bool knew_enough_before(const peer_id& source, generation gen) const;
   /// The signatures that prove what an answer says.
   quorum_checks checks_of(const lock_answer& what) const;
-  /// Call it if one of those signatures is false.
+  /// For an answer in which one of those signatures is false. After a repair, the sender is not charged.
   void refuse_answer(const peer_id& from) const;
 
 private:

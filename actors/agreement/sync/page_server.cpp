@@ -86,7 +86,8 @@ anti_entropy_page page_server::page_for(const peer_id& peer, const anti_entropy_
     for (const auto& [id, source] : memory_.sources)
       for (auto has = at(asked.delivered, id); has < source.delivered() && !page.more; ++has) {
         const auto next = source.certificate_of(has + 1);
-        if (!next || next->gen > *until)
+        // A replaced key may learn that the new one has finished its slots.
+        if (!next || next->gen > (id == peer ? until->next() : *until))
           break;
         add(page.certificates, page_certificates_max, next);
       }

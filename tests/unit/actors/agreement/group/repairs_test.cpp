@@ -17,7 +17,7 @@ namespace {
 /// Starts the node again with the file that node 0 prints.
 void give_file(agreement_cluster& cluster, std::size_t to) {
   cluster[to].driver().options.founders = cluster[0].view().founders;
-  cluster[to].driver().options.repairs = cluster[0].view().repairs;
+  cluster[to].driver().options.repairs = membership::commands_of(cluster[0].view());
   cluster.restart(to);
 }
 
@@ -75,6 +75,24 @@ TEST_CASE("repairs: an old file does not bring back one that the operator has un
   CHECK(bank.cluster[1].view().repairs.empty());
 }
 
+TEST_CASE("repairs: a node that is trusted later verifies what came before", "[unit][brb]") {
+  bank_cluster bank;
+  auto& cluster = bank.cluster;
+  const auto lost = GENERATE(1U, 2U, 3U);
+  const auto trusted = GENERATE_COPY(lost, 4U);
+  cluster[lost].alive = false;
+  for (std::size_t member = 0; member < 4; ++member)
+    if (member != lost)
+      cluster[member].untrust(lost);
+  REQUIRE(bank.run(0, bank_cluster::transfer(lost % 3 + 1, 5)).empty());
+  for (std::size_t member = 0; member < 4; ++member)
+    if (member != lost)
+      cluster[member].trust(trusted);
+  give_file(cluster, trusted);
+  bank.settle();
+  CHECK(cluster[trusted].read() == cluster[0].read());
+}
+
 TEST_CASE("repairs: a former quorum counts only if a member shows it, and not after trust", "[unit][brb]") {
   bank_cluster bank;
   auto& cluster = bank.cluster;
@@ -92,7 +110,7 @@ TEST_CASE("repairs: a former quorum counts only if a member shows it, and not af
 
 TEST_CASE("repairs: their lines are read back, and other lines are refused", "[unit][membership]") {
   const membership::reconfig change{change_kind::leave, actor_number(1)};
-  const auto line = membership::lines_of({{generation{3}, {change}}}).at(0);
+  const auto line = membership::lines_of({{generation{3}, change}}).at(0);
   const auto key = to_base58(change.who);
   CHECK(membership::parse_repair(line) == std::pair{generation{3}, change});
   CHECK(membership::parse_repair(" 3\tUntrust  " + key) == std::pair{generation{3}, change});
@@ -118,6 +136,17 @@ TEST_CASE("former member: it learns of its removal, and of nothing later", "[uni
   bank.settle();
   CHECK(cluster[3].view().gen == generation{1});
   CHECK(bank.balance(1, 3) == 101);
+
+  std::size_t requests = 0;
+  cluster.lose = [&](const peer_id&, const peer_id&, const brb::packet& what) {
+    requests += std::holds_alternative<brb::anti_entropy_request>(what) ? 1 : 0;
+    return false;
+  };
+  for (int second = 0; second < 10; ++second) {
+    cluster.pass(std::chrono::seconds{1});
+    cluster.run();
+  }
+  CHECK(requests == 0);
 
   cluster[0].driver().options.readers = {cluster[3].id};
   bank.settle();
