@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The console commands for a group's value. Reference: docs/reference/console.md.
 #include "actors/agreement/console_interface.hpp"
+#include "actors/agreement/group/quorum_warning.hpp"
+#include "actors/durable/http/call_headers.hpp"
 
 #include <fmt/format.h>
 
@@ -92,7 +94,10 @@ console_command of_type(const type_command& known, const group& of) {
                                          known.name, known.type, of.type())}));
     command what{std::string{known.name}, given};
     if (!known.asks && !given.empty() && given.back().starts_with(console_command::id_flag)) {
-      what.id = given.back().substr(console_command::id_flag.size());
+      const auto id = durable::idempotency_key_in(given.back().substr(console_command::id_flag.size()));
+      if (!id)
+        return done(id);
+      what.id = *id;
       what.arguments.pop_back();
     }
     if (!known.asks)
@@ -109,7 +114,10 @@ console_command operation_command(const group& of) {
   console_command made{"operation", "help: operation <name>",
                        "say what has become of the operation that ended with --id=<name>", {argument::text}, 1};
   made.run = [of](const words& given, const console_answer& done) {
-    of.status_of(given.front(), [done](const expected<brb::operation_status, explained>& status) {
+    const auto id = durable::idempotency_key_in(given.front());
+    if (!id)
+      return done(id);
+    of.status_of(*id, [done](const expected<brb::operation_status, explained>& status) {
       status ? done(std::string{name(*status)}) : done(unexpected(explained{"operation: " + status.error().text}));
     });
   };
@@ -145,7 +153,7 @@ group::answer<outcome> told(console_answer done, std::string doing) {
       return done(std::string{});
     auto why = how.error().text;
     if (why == name(membership::membership_errc::join_without_consent))
-      why += " (it must be connected, and have the file of this group as the command group prints it now)";
+      why += no_consent_text;
     done(unexpected(explained{doing + ": " + why}));
   };
 }

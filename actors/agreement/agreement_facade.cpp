@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/agreement/agreement_interface.hpp"
 
-#include "actors/agreement/group/repairs.hpp"
+#include "messages/codec/peer_id_text.hpp"
 
 #include <fmt/format.h>
 
@@ -86,7 +86,7 @@ void group::file(answer<expected<std::string, explained>> done) const {
     [done, failed, rules = rules_](const brb::view_message& told) {
       if (told.now->founders.empty())
         return failed(std::string{brb::name(brb::brb_errc::no_group)});
-      done(group_file(rules, told.now->founders, membership::commands_of(*told.now)));
+      done(group_file(rules, told.now->founders, told.now->repair_log));
     },
     failed);
 }
@@ -102,6 +102,9 @@ void group::next_file(answer<expected<std::string, explained>> done) const {
       if (told.state->size() > first_value_max)
         return failed(fmt::format("the value has {} bytes, and a file has room for {}", told.state->size(),
                                   first_value_max));
+      if (told.heir)
+        return failed(fmt::format("{} has not yet taken over from its old key (wait for it, or let it leave)",
+                                  short_name(*told.heir)));
       auto next = now;
       next.type.needs_approval = true;
       next.type.begins_with = std::make_shared<const first_state>(*told.state);

@@ -3,6 +3,7 @@
 
 #include "actors/agreement/broadcast/brb_errc.hpp"
 #include "actors/agreement/group/approval_rules.hpp"
+#include "actors/agreement/group/quorum_warning.hpp"
 #include "actors/agreement/operation_events_interface.hpp"
 #include "actors/agreement/types/data_types.hpp"
 #include "actors/durable/http/call_headers.hpp"
@@ -100,11 +101,13 @@ void serve_question(const group& of, command question, const http_reply& reply) 
 void serve_operation(const group& of, const http_request& request, const http_reply& reply) {
   if (request.parameter("id").empty())
     return reply(http_error(400, "name the operation's Idempotency-Key, as in ?id=invoice-17"));
-  of.status_of(std::string{request.parameter("id")},
-               [reply](const expected<brb::operation_status, explained>& status) {
-                 reply(status ? json_response(json::serialize(json::object{{"status", name(*status)}}))
-                              : failed_question_response(status.error()));
-               });
+  const auto id = durable::idempotency_key_in(request.parameter("id"));
+  if (!id)
+    return reply(http_error(400, id.error().text));
+  of.status_of(*id, [reply](const expected<brb::operation_status, explained>& status) {
+    reply(status ? json_response(json::serialize(json::object{{"status", name(*status)}}))
+                 : failed_question_response(status.error()));
+  });
 }
 
 /// Nothing if its value is neither true nor false.
@@ -129,8 +132,8 @@ void serve_operations(const group& of, const http_request& request, const http_r
     position = request.has_parameter("after") ? request.parameter("after") : brb::from_now;
   of.operations_after(
     std::string{position},
-    [of, reply](const group::page& first) {
-      reply(first ? operation_events(of, *first) : failed_question_response(first.error()));
+    [of, reply, after = std::string{position}](const group::page& first) {
+      reply(first ? operation_events(of, after, *first) : failed_question_response(first.error()));
     },
     false);
 }
@@ -170,13 +173,16 @@ json::array requests_json(const membership::view& now) {
   return all;
 }
 
-void serve_members(const group& of, const http_reply& reply) {
-  of.view([type = of.type(), reply](const membership::view_ptr& now) {
+void serve_members(const group& of, const peer_id& self, const http_reply& reply) {
+  of.view([type = of.type(), self, reply](const membership::view_ptr& now) {
     if (!now)
       return reply(try_again_response(group_is_silent));
     json::array members;
-    for (const auto& voter : now->voters())
-      members.push_back(member_json(voter));
+    for (const auto& voter : now->voters()) {
+      auto member = member_json(voter);
+      member["reachable"] = now->reachable.contains(voter) && (voter != self || !now->has_lost_promises);
+      members.push_back(std::move(member));
+    }
     json::array founders;
     for (const auto& one : now->founders)
       founders.push_back(member_json(one));
@@ -185,26 +191,28 @@ void serve_members(const group& of, const http_reply& reply) {
                               {"members", members},
                               {"founders", founders},
                               {"group_changes", now->needs_approval ? "approved" : "open"},
-                              {"requests", requests_json(*now)}};
+                              {"requests", requests_json(*now)},
+                              {"health", standing_line(*now, self, now->reachable).value_or("")}};
     reply(json_response(json::serialize(answer)));
   });
 }
 
 /// Calls `change` with the group and the function for its answer.
-void serve_change(const group& of, const http_request& asked, const http_reply& reply, const auto& change) {
+void serve_change(const group& of, const peer_id& self, const http_request& asked, const http_reply& reply,
+                  const auto& change) {
   const auto is_forced = switch_in(asked, "force");
   if (!is_forced)
     return reply(http_error(400, "force is true or false"));
-  change(*is_forced ? of.confirmed() : of, [of, reply](const group::outcome& how) {
-    how ? serve_members(of, reply) : reply(failed_command_response(how.error().text));
+  change(*is_forced ? of.confirmed() : of, [of, self, reply](const group::outcome& how) {
+    how ? serve_members(of, self, reply) : reply(failed_command_response(how.error().text));
   });
 }
 
-api_route member_route(const group& of, const std::string& name,
+api_route member_route(const group& of, const peer_id& self, const std::string& name,
                        void (group::*change)(const peer_id&, group::answer<group::outcome>) const,
                        std::vector<std::string> parameters = {}) {
-  const auto serve = [of, change](const http_request& asked, const http_reply& reply) {
-    serve_change(of, asked, reply, [&](const group& in, const auto& done) {
+  const auto serve = [of, self, change](const http_request& asked, const http_reply& reply) {
+    serve_change(of, self, asked, reply, [&](const group& in, const auto& done) {
       (in.*change)(*parse_peer_id(asked.last_segment()), done);
     });
   };
@@ -215,11 +223,12 @@ api_route member_route(const group& of, const std::string& name,
           .parameters = std::move(parameters)};
 }
 
-void serve_replacement(const group& of, const http_request& asked, const http_reply& reply) {
+void serve_replacement(const group& of, const peer_id& self, const http_request& asked,
+                       const http_reply& reply) {
   const auto new_key = parse_peer_id(asked.parameter("with"));
   if (!new_key)
     return reply(http_error(400, "name the whole id of the new key, as in ?with=12D3KooW.."));
-  serve_change(of, asked, reply, [&](const group& in, const auto& done) {
+  serve_change(of, self, asked, reply, [&](const group& in, const auto& done) {
     in.replace(*parse_peer_id(asked.last_segment()), *new_key, done);
   });
 }
@@ -240,6 +249,11 @@ http_response failed_command_response(const std::string& error, bool has_id) {
     return http_error(
       503, error + (has_id ? " (the operation may still happen: send it again with the same key)"
                            : " (the operation may still happen: if you send it again, maybe twice)"));
+  if (has_id && is(brb::name(brb_errc::promises_lost), brb::name(brb_errc::ids_lost)))
+    return http_error(503, error + " (this node cannot tell whether the operation has happened before: look "
+                                   "for it among the group's operations before you send it to another node)");
+  if (is(membership::name(membership::membership_errc::join_without_consent)))
+    return http_error(409, error + no_consent_text);
   if (is(brb::name(brb_errc::id_reused)))
     return http_error(422, error + " (this Idempotency-Key belongs to another operation)");
   if (is(membership::name(membership::membership_errc::quorum_at_risk)))
@@ -247,8 +261,8 @@ http_response failed_command_response(const std::string& error, bool has_id) {
   return http_error(409, mended_utf8(error));
 }
 
-std::vector<api_route> group_routes(const group& of) {
-  return {{"", [of](const http_request&, const http_reply& reply) { serve_members(of, reply); }},
+std::vector<api_route> group_routes(const group& of, const peer_id& self) {
+  return {{"", [of, self](const http_request&, const http_reply& reply) { serve_members(of, self, reply); }},
           {"/value", [of](const http_request&, const http_reply& reply) { serve_value(of, reply); }},
           {.path = "/file", .serve = std::bind_front(serve_file, of), .parameters = {"next"}},
           {.path = "/operations",
@@ -256,7 +270,7 @@ std::vector<api_route> group_routes(const group& of) {
            .parameters = {"after"},
            .refuses_other_parameters = true},
           {.path = "/replace/*",
-           .serve = std::bind_front(serve_replacement, of),
+           .serve = std::bind_front(serve_replacement, of, self),
            .method = "POST",
            .names_peer = true,
            .parameters = {"with", "force"}},
@@ -266,10 +280,10 @@ std::vector<api_route> group_routes(const group& of) {
            .takes_idempotency_key = true},
           {.path = "/operation", .serve = std::bind_front(serve_operation, of), .parameters = {"id"}},
           {"/ask", with_command(of, serve_question), "POST"},
-          member_route(of, "trust", &group::trust),
-          member_route(of, "untrust", &group::untrust),
-          member_route(of, "join", &group::join, {"force"}),
-          member_route(of, "leave", &group::leave, {"force"})};
+          member_route(of, self, "trust", &group::trust),
+          member_route(of, self, "untrust", &group::untrust),
+          member_route(of, self, "join", &group::join, {"force"}),
+          member_route(of, self, "leave", &group::leave, {"force"})};
 }
 
 } // namespace troupe::agreement

@@ -204,7 +204,7 @@ service_parts parts_of(const service_links& links, const brb::options_ptr& optio
   parts.commands = console_commands(
     links, of, brb::lane_name(brb::protocol_id, options->type.name_with_rules()), risks_of(options->type));
   parts.conditions = console_conditions(of);
-  parts.routes = group_routes(of);
+  parts.routes = group_routes(of, links.self);
   parts.save = save_with(of, options->memory);
   parts.save_for_observers = save_parts(links, {brb::state_of_replica(made.replica, options)});
   parts.handles = made;

@@ -16,7 +16,6 @@
 namespace troupe::agreement {
 namespace {
 
-constexpr std::size_t repair_lines_max = 2 * membership::forced_max; // An undone repair has two lines.
 constexpr std::size_t lane_name_max = 64; // bytes; peers refuse a session that has a longer one
 
 std::vector<std::string_view> type_names(const own_type& own) {
@@ -173,15 +172,16 @@ expected<membership::repair_commands, explained> repairs_in(const section_values
   const auto& lines = with.list("repairs");
   if (!lines.empty() && with.list("founders").empty())
     return unexpected(explained{"agreement.repairs needs agreement.founders"});
-  if (lines.size() > repair_lines_max)
+  if (lines.size() > membership::repair_log_max)
     return unexpected(
-      explained{fmt::format("agreement.repairs may have at most {} items", repair_lines_max)});
+      explained{fmt::format("agreement.repairs may have at most {} items", membership::repair_log_max)});
   membership::repair_commands all;
   for (const auto& line : lines) {
     const auto repair = membership::parse_repair(line);
     if (!repair)
       return unexpected(explained{fmt::format(
-        "agreement.repairs: '{}' is no repair (write a generation, trust or untrust, and a whole id)", line)});
+        "agreement.repairs: '{}' is no repair (write a generation, trust or untrust, and a whole id)",
+        line)});
     all.push_back(*repair);
   }
   return all;

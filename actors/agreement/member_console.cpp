@@ -73,7 +73,7 @@ std::string request_line(const membership::reconfig& asked, const membership::vi
   const auto state = missing > 0 ? fmt::format("{} more must type this command", missing)
                      : joins
                        ? "it happens as soon as a quorum and the joiner are connected, and the group has room"
-                       : "it happens as soon as a quorum is connected";
+                       : "it happens as soon as a quorum is connected, and the rest would be one";
   return fmt::format("{} ({}): approved by {}; {}", membership::command_for(asked), short_name(asked.who),
                      fmt::join(members, ", "), state);
 }
@@ -104,7 +104,8 @@ console_command group_command(const group& of) {
                        {argument::text}};
   made.run = [of, usage = made.usage](const words& given, const console_answer& done) {
     const auto print = [done](const expected<std::string, explained>& text) {
-      text ? done(text->substr(0, text->size() - 1)) : done(unexpected(explained{"group: " + text.error().text}));
+      text ? done(text->substr(0, text->size() - 1))
+           : done(unexpected(explained{"group: " + text.error().text}));
     };
     if (given.empty())
       return of.file(print);
@@ -124,21 +125,8 @@ console_command health_command(const service_links& links, const group& of, cons
         auto lines = risks;
         if (!now)
           lines.insert(lines.begin(), "not healthy: agreement does not answer");
-        else if (now->has_lost_promises)
-          lines.insert(lines.begin(), std::string{"not healthy: "} + lost_promises_text);
-        else if (const auto line = absence_line(now->voters(), signing(reachable, *now));
-                 line && now->is_member(links.self))
+        else if (const auto line = standing_line(*now, links.self, signing(reachable, *now)))
           lines.insert(lines.begin(), *line);
-        else if (now->has_consented && !now->was_member(links.self))
-          lines.insert(lines.begin(),
-                       "this node has agreed to join, and has seen no vote that lets it in. If the members "
-                       "list it already, start it with the file that the command group prints there");
-        else if (now->was_member(links.self) && !now->is_member(links.self))
-          lines.insert(lines.begin(), now->is_replaced(links.self) ? "the key of this node has been replaced"
-                                                                   : "this node has left its group");
-        else if (now->group && !now->is_member(links.self) && now->heard.empty())
-          lines.insert(lines.begin(), "this node is no member, and its value may be old: no connected node "
-                                      "lists it in agreement.readers");
         done(fmt::format("{}", fmt::join(lines, "\n")));
       });
     });

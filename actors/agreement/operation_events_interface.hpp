@@ -7,6 +7,7 @@
 
 namespace troupe::agreement {
 
-http_response operation_events(const group& of, const brb::operation_page& first);
+/// `first` is the page after the position `after`.
+http_response operation_events(const group& of, const std::string& after, const brb::operation_page& first);
 
 } // namespace troupe::agreement

@@ -40,10 +40,11 @@ std::string events_of(const brb::operation_page& page) {
 
 class operation_stream final : public http_body {
 public:
-  operation_stream(group of, const brb::operation_page& first)
+  // Some clients forget their position if the first event of a stream has none.
+  operation_stream(group of, const std::string& after, const brb::operation_page& first)
     : of_(std::move(of)), position_(std::make_shared<std::string>(first.position)),
       unsent_((first.value ? event_text("subscribed", {{"value", mended_utf8(*first.value)}}, first.position)
-                           : event_text("subscribed", {}, "")) +
+                           : event_text("subscribed", {}, after)) +
               events_of(first)) {}
 
   void next(taker take) override {
@@ -65,8 +66,8 @@ private:
 
 } // namespace
 
-http_response operation_events(const group& of, const brb::operation_page& first) {
-  return event_stream_response(std::make_shared<operation_stream>(of, first));
+http_response operation_events(const group& of, const std::string& after, const brb::operation_page& first) {
+  return event_stream_response(std::make_shared<operation_stream>(of, after, first));
 }
 
 } // namespace troupe::agreement

@@ -132,7 +132,8 @@ void add_operations(operation_page& to, feed_position& now, const replica_memory
 
 } // namespace
 
-expected<operation_page, brb_errc> operations_after(const replica_memory& memory, std::string_view position) {
+expected<operation_page, brb_errc> operations_after(const replica_memory& memory, std::string_view position,
+                                                    const peer_id& self) {
   const auto& group = memory.members.view.group;
   if (!group || memory.lost)
     return unexpected(group ? brb_errc::checkpoint_damaged : brb_errc::no_group);
@@ -145,6 +146,9 @@ expected<operation_page, brb_errc> operations_after(const replica_memory& memory
   } else if (position != from_start && !now.read(position)) {
     return unexpected(brb_errc::bad_position);
   }
+  // Such a position is from before a restore. The slots will be used again, and the reader would skip them.
+  if (!self.empty() && now.of(self).slots > memory.of(self).last_locked())
+    return unexpected(brb_errc::bad_position);
   add_missed(page, now, memory);
   add_operations(page, now, memory);
   page.position = now.text();

@@ -40,7 +40,8 @@ struct operation_page {
 };
 
 /// Returns the next page after the position. Fails if the node has no group, if its checkpoint is damaged, or
-/// if the text is no position of this group.
-expected<operation_page, brb_errc> operations_after(const replica_memory& memory, std::string_view position);
+/// if the text is no position of this group. `self` is this node, if it knows all slots that it has used.
+expected<operation_page, brb_errc> operations_after(const replica_memory& memory, std::string_view position,
+                                                    const peer_id& self = {});
 
 } // namespace troupe::brb

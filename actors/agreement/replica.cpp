@@ -3,6 +3,7 @@
 
 #include "actors/agreement/frame_texts.hpp"
 #include "actors/agreement/group/quorum_warning.hpp"
+#include "actors/agreement/group/repairs.hpp"
 #include "messages/codec/hex.hpp"
 #include "messages/types/overloaded.hpp"
 
@@ -27,9 +28,8 @@ void replica::trust_founders() {
 }
 
 void replica::make_listed_repairs() {
-  for (const auto& [gen, change] : options_.repairs)
-    if (!memory_.members.was_forced(gen, change)) // The operator may have undone it since.
-      voting_.write_forced(gen, change);
+  for (const auto& [gen, change] : membership::missing_from(view_.repair_log, options_.repairs))
+    voting_.write_forced(gen, change);
 }
 
 // ---- packets
@@ -105,7 +105,8 @@ void replica::on_fragment(const peer_id& from, const fragment_ptr& what) {
 void replica::on_vector(const peer_id& from, const delivered_message& what) {
   if (!check_group(from, what.group))
     return;
-  presence_.on_heard(from);
+  presence_.on_heard(from, what.delivered);
+  operations_.on_vector(from, what.delivered);
   // Members only help each other, so a reader fetches for itself.
   if (memory_.has_delivered(what.delivered))
     memory_.members.view.has_caught_up = true;
@@ -150,7 +151,7 @@ void replica::on_connected(const peer_id& peer) {
   presence_.on_connected(peer);
   last_slot_.ask(peer);
   voting_.on_connected(peer);
-  approvals_.send_to(peer);
+  approvals_.on_connected(peer);
   accusations_.on_connected(peer);
   operations_.resend_requests({peer});
   totality_.on_connected(peer);
@@ -168,36 +169,37 @@ void replica::on_disconnected(const peer_id& peer) {
 // ---- events
 
 void replica::on_event(const effect& event) {
-  std::visit(overloaded{
-               [&](const certified& one) { deliveries_.on_certified(one.what); },
-               [&](const delivered& one) {
-                 on_progress(one.what->header.source);
-                 anti_entropy_.on_progress();
-                 totality_.on_progress();
-                 checkpoints_.on_delivered(*one.what);
-               },
-               [&](const members_changed&) {
-                 on_group_changed();
-                 if (!view_.history.empty())
-                   tell_readers(view_.history.rbegin()->second);
-               },
-               [&](const checkpointed& one) {
-                 checkpoints_.on_checkpointed();
-                 tell_readers(memory_.checkpoint.proof); // Readers need it to compact their logs.
-                 if (one.fetched) {
-                   on_group_changed();
-                   anti_entropy_.on_behind({});
-                 }
-               },
-               [&](const locks_imported& one) { on_progress(one.source); },
-               [&](const behind& one) { anti_entropy_.on_behind(one); },
-               [&](const suspected& one) { accusations_.on_evidence(self_, one.what); },
-               // If this fails because we have voted for something else, `accusations` tries again.
-               [&](const expel& one) { ask_for({membership::change_kind::leave, one.who}, [](auto) {}); },
-               [&](const promise_lost&) { last_slot_.on_promise_lost(); },
-               [&](const log_failed&) { on_log_failed(); }, [](const auto&) {}, // an order for the actor
-             },
-             event);
+  std::visit(
+    overloaded{
+      [&](const certified& one) { deliveries_.on_certified(one.what); },
+      [&](const delivered& one) {
+        on_progress(one.what->header.source);
+        anti_entropy_.on_progress();
+        totality_.on_progress();
+        checkpoints_.on_delivered(*one.what);
+      },
+      [&](const members_changed&) {
+        on_group_changed();
+        if (!view_.history.empty())
+          tell_readers(view_.history.rbegin()->second);
+      },
+      [&](const checkpointed& one) {
+        checkpoints_.on_checkpointed();
+        tell_readers(memory_.checkpoint.proof); // Readers need it to compact their logs.
+        if (one.fetched) {
+          on_group_changed();
+          anti_entropy_.on_behind({});
+        }
+      },
+      [&](const locks_imported& one) { on_progress(one.source); },
+      [&](const behind& one) { anti_entropy_.on_behind(one); },
+      [&](const suspected& one) { accusations_.on_evidence(self_, one.what); },
+      // If this fails because we have voted for something else, `accusations` tries again.
+      [&](const expel& one) { ask_for({membership::change_kind::leave, one.who}, true, [](auto) {}); },
+      [&](const promise_lost&) { last_slot_.on_promise_lost(); }, [&](const log_failed&) { on_log_failed(); },
+      [](const auto&) {}, // an order for the actor
+    },
+    event);
 }
 
 void replica::on_progress(const peer_id& source) {
@@ -264,10 +266,13 @@ void replica::change_members(request_id id, const membership::reconfig& change, 
   if (!forced && keeps_quorum && view_.is_member(self_) &&
       agreement::vote_warning(view_.voters(), presence_.reachable(), change))
     return done(membership::membership_errc::quorum_at_risk);
-  forced ? done(voting_.force(change)) : ask_for(change, done);
+  forced ? done(voting_.force(change)) : ask_for(change, !keeps_quorum, done);
 }
 
-void replica::ask_for(const membership::reconfig& change, const membership::completion& done) {
+void replica::ask_for(const membership::reconfig& change, bool is_confirmed,
+                      const membership::completion& done) {
+  if (view_.needs_approval && is_confirmed)
+    approvals_.confirm(change);
   view_.needs_approval ? approvals_.approve(change, done) : voting_.propose(change, done);
 }
 
@@ -302,6 +307,29 @@ void replica::retry() {
 membership::view_ptr replica::view() {
   presence_.refresh();
   return std::make_shared<const membership::view>(view_);
+}
+
+bool replica::is_following() {
+  if (view_.is_member(self_) || (options_.founders.empty() && !view_.was_member(self_)))
+    return true;
+  presence_.refresh();
+  return !view_.is_cut_off &&
+         (view_.has_caught_up || view_.was_member(self_) || !memory_.delivered().empty());
+}
+
+expected<operation_page, brb_errc> replica::operations_after(std::string_view position) {
+  auto page =
+    brb::operations_after(memory_, position, view_.is_member(self_) && knows_last_slot() ? self_ : peer_id{});
+  if (page && !is_following())
+    return unexpected(brb_errc::not_following);
+  return page;
+}
+
+std::optional<peer_id> replica::pending_heir() const {
+  for (const auto& member : view_.voters())
+    if (!memory_.lost && ledger_.first_command(member))
+      return member;
+  return std::nullopt;
 }
 
 std::string replica::dump() const {

@@ -12,6 +12,7 @@
 #include "actors/agreement/group/accusations.hpp"
 #include "actors/agreement/group/approvals.hpp"
 #include "actors/agreement/group/presence.hpp"
+#include "actors/agreement/operation_feed.hpp"
 #include "actors/agreement/sync/last_slot.hpp"
 #include "actors/agreement/sync/lock_export.hpp"
 #include "actors/agreement/sync/page_server.hpp"
@@ -40,6 +41,11 @@ public:
   /// Sends again what has not been acknowledged.
   void retry();
   membership::view_ptr view();
+  /// False if this node is no member, and has no value from its group, or one that no longer changes.
+  bool is_following();
+  expected<operation_page, brb_errc> operations_after(std::string_view position);
+  /// A member that has replaced another key, and has not taken over from it yet.
+  std::optional<peer_id> pending_heir() const;
   /// The state as readable text.
   std::string dump() const;
 
@@ -60,7 +66,7 @@ private:
   void tell_readers(const packet& what);
   void on_progress(const peer_id& source);
   void on_group_changed();
-  void ask_for(const membership::reconfig& change, const membership::completion& done);
+  void ask_for(const membership::reconfig& change, bool is_confirmed, const membership::completion& done);
   void answer_when_stored(request_id id);
   void on_log_failed();
 

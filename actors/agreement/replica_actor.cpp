@@ -49,13 +49,12 @@ private:
   request_id open(std::shared_ptr<sure_answer<executed>> done, std::size_t commands);
   void receive(const peer::received& origin, const frame& incoming);
   void expire_requests();
-  bool try_answer(follower& waiting) const;
+  bool try_answer(follower& waiting);
   void follow(follower one);
   void answer_followers();
   void flush();
   void serve(effect& next);
-  bool is_outsider() const;
-  value_read read(const command& question) const;
+  value_read read(const command& question);
 
   using outbox_shell::carry_out;
   void carry_out(persist& order);
@@ -156,10 +155,8 @@ void replica_shell::expire_requests() {
 }
 
 /// Returns false if the follower has to wait longer.
-bool replica_shell::try_answer(follower& waiting) const {
-  auto page = operations_after(memory_, waiting.position);
-  if (page && is_outsider())
-    page = unexpected(brb_errc::not_following);
+bool replica_shell::try_answer(follower& waiting) {
+  auto page = replica_->operations_after(waiting.position);
   if (page && page->is_empty() && out_.now() < waiting.deadline)
     return false;
   waiting.promised.deliver(operations_told{std::move(page)});
@@ -248,19 +245,14 @@ void replica_shell::receive(const peer::received& origin, const frame& incoming)
     out_.refuse(origin.from, decoded.error());
 }
 
-/// Whether this node has the file of a group, but has nothing from that group. Its empty value would be wrong.
-bool replica_shell::is_outsider() const {
-  const auto& now = memory_.members.view;
-  return !options_->founders.empty() && !now.has_caught_up && !now.was_member(options_->self) &&
-         memory_.delivered().empty();
-}
-
-value_read replica_shell::read(const command& question) const {
-  if (is_outsider())
-    return {unexpected(fmt::format("{} (this node is no member, and has nothing from the group yet: a connected "
-                                   "member must list it in agreement.readers)",
-                                   name(brb_errc::not_following))),
-            {}};
+value_read replica_shell::read(const command& question) {
+  out_.set_time(context_.clock->now());
+  if (!replica_->is_following())
+    return {
+      unexpected(fmt::format("{} (this node is no member, and gets nothing from the group: it needs "
+                             "today's file of the group, and a member that lists it in agreement.readers)",
+                             name(brb_errc::not_following))),
+      {}};
   if (memory_.lost)
     return {unexpected(std::string{name(brb_errc::checkpoint_damaged)}), {}};
   const auto* set = dynamic_cast<const orswot::replica*>(memory_.value.get());
@@ -328,8 +320,8 @@ replica_inside::behavior_type replica_shell::behaviour() {
       return promised;
     },
     [this](save_value) {
-      return value_saved{memory_.lost ? std::nullopt : std::optional{memory_.value->save()},
-                         replica_->view()};
+      return value_saved{memory_.lost ? std::nullopt : std::optional{memory_.value->save()}, replica_->view(),
+                         replica_->pending_heir()};
     },
     [this](get_view) {
       out_.set_time(context_.clock->now());

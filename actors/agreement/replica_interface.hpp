@@ -72,6 +72,7 @@ struct save_value {};
 struct value_saved {
   std::optional<bytes> state; ///< nothing while the checkpoint is damaged
   membership::view_ptr now;
+  std::optional<peer_id> heir; ///< see replica::pending_heir()
 };
 
 /// Request: catch up from this peer.

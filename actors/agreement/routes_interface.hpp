@@ -6,7 +6,7 @@
 
 namespace troupe::agreement {
 
-std::vector<api_route> group_routes(const group& of);
+std::vector<api_route> group_routes(const group& of, const peer_id& self);
 
 /// The answer to an error of group::execute.
 http_response failed_command_response(const std::string& error, bool has_id = false);

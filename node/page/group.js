@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The voting group of this node: its members, and the joins and leaves that wait for approval (docs/guides/replicated-data.md).
-import {load, load_if_there} from "./api.js";
+import {load, load_if_there, no_answer} from "./api.js";
 import {button, make, redraw, tile} from "./elements.js";
 import {refresh_now} from "./live.js";
 import {several} from "./text.js";
 import {teller} from "./transfer.js";
 
-/** @typedef {{peer: string, actor: string}} member */
+/** @typedef {{peer: string, actor: string, reachable?: boolean}} member */
 /** @typedef {member & {change: string, replaces?: member, approved_by: member[], missing: number}} request */
 
 export const topics = ["network"];
@@ -18,36 +18,74 @@ const tell = teller(at("told"));
 
 export const show = () => "Group";
 
+/** @type {Set<string>} the paths of the approvals that are under way */
+const approving = new Set();
+
 /**
  * @param {request} asked
  * @param {"peer" | "actor"} id whether nodes are named by their whole or their short ids
+ * @param {string | undefined} self
  */
-const wish = (asked, id) => `${asked[id]} ${asked.change}s${asked.replaces ? ` ${asked.replaces[id]}` : ""}`;
+function wish(asked, id, self) {
+  /** @param {member} one */
+  const name = one => one.peer === self ? "this node" : one[id];
+  return `${name(asked)} ${asked.change}s${asked.replaces ? ` ${name(asked.replaces)}` : ""}`;
+}
 
 /** @param {request} asked */
-async function approve(asked) {
-  const {change, peer, replaces} = asked;
-  if (!confirm(`Approve that ${wish(asked, "peer")}? You cannot take an approval back.`))
-    return;
+const path_of = ({change, peer, replaces}) =>
+  `agreement/${change}/${replaces ? `${encodeURIComponent(replaces.peer)}?with=` : ""}${encodeURIComponent(peer)}`;
+
+/**
+ * Asks the user again if the change would cost the quorum.
+ * @param {string} path
+ */
+async function send_approval(path) {
   try {
-    const subject = replaces ? `${encodeURIComponent(replaces.peer)}?with=` : "";
-    await load(`agreement/${change}/${subject}${encodeURIComponent(peer)}`, "POST");
-    tell(`This node has approved that ${wish(asked, "actor")}.`);
+    await load(path, "POST");
   } catch (error) {
-    tell(`The approval has failed: ${error.message}`, true);
+    if (!error.message.startsWith("QuorumAtRisk"))
+      throw error;
+    if (!confirm("After this change, too few members would be reachable, and the group could decide nothing. Approve it anyway?"))
+      throw new Error("too few members would be reachable");
+    await load(`${path}${path.includes("?") ? "&" : "?"}force=true`, "POST");
   }
+}
+
+/**
+ * @param {request} asked
+ * @param {string | undefined} self
+ */
+async function approve(asked, self) {
+  const path = path_of(asked), what = wish(asked, "actor", self);
+  const loss = [asked.peer, asked.replaces?.peer].includes(self) ? " This node then loses its vote." : "";
+  if (approving.has(path) || !confirm(`Approve that ${wish(asked, "peer", self)}?${loss} You cannot take an approval back.`))
+    return;
+  approving.add(path);
+  tell(`Approving that ${what}..`);
+  try {
+    await send_approval(path);
+    tell(`This node has approved that ${what}.`);
+  } catch (error) {
+    tell(error instanceof no_answer || error.status === 503
+      ? `The node has not confirmed it, but it may have approved that ${what}. The lists show whether it has.`
+      : `The approval has failed: ${error.message}`, true);
+  }
+  approving.delete(path);
   refresh_now();
 }
 
 /**
  * @param {request} asked
- * @param {string | undefined} self the id of this node, if it is a member
+ * @param {member | undefined} self this node, if it is a member
  */
 function request_row(asked, self) {
-  const may_approve = Boolean(self) && asked.missing > 0 && !asked.approved_by.some(one => one.peer === self);
-  const cells = [wish(asked, "actor"), make("code", {}, asked.peer), asked.approved_by.map(one => one.actor).join(", "),
-    asked.missing ? several(asked.missing, "more approval") : "the vote",
-    may_approve && button("Approve", `that ${wish(asked, "actor")}`, () => approve(asked))];
+  const may_approve = self?.reachable && asked.missing > 0 && !asked.approved_by.some(one => one.peer === self.peer);
+  const what = wish(asked, "actor", self?.peer);
+  const ids = [asked, asked.replaces].filter(Boolean).map(one => make("div", {}, make("code", {}, one.peer)));
+  const cells = [what, ids, asked.approved_by.map(one => one.actor).join(", "),
+    asked.missing ? several(asked.missing, "more approval") : "a quorum, before and after the change",
+    may_approve && button("Approve", `that ${what}`, () => approve(asked, self.peer))];
   return make("tr", {}, cells.map(cell => make("td", {}, cell)));
 }
 
@@ -67,11 +105,15 @@ export async function refresh() {
   at("requests").hidden = group?.group_changes !== "approved" || !group.members.length;
   if (!group)
     return;
-  const self = (await load("peers")).peers.find(one => one.self && one.marks.includes("voting"))?.peer;
-  redraw(at("state"), group, () => [make("p", {class: "soft"}, rule_text(group)),
+  const own_id = (await load("peers")).peers.find(one => one.self)?.peer;
+  const self = group.members.find(one => one.peer === own_id);
+  redraw(at("state"), group, () => [
+    group.health && make("p", {id: "group-health", class: "bad", role: "status"}, `${group.health[0].toUpperCase()}${group.health.slice(1)}.`),
+    make("p", {class: "soft"}, rule_text(group)),
     make("dl", {class: "tiles"}, tile("data type", group.type), tile("generation", group.generation), tile("members", group.members.length))]);
-  redraw(at("members").querySelector("tbody"), [group.members, self], () => group.members.map(({actor, peer}) =>
-    make("tr", {}, make("td", {}, peer === self ? `${actor} (this node)` : actor), make("td", {}, make("code", {}, peer)))));
+  redraw(at("members").querySelector("tbody"), [group.members, self], () => group.members.map(({actor, peer, reachable}) =>
+    make("tr", {}, make("td", {}, peer === own_id ? `${actor} (this node)` : actor), make("td", {}, make("code", {}, peer)),
+      make("td", reachable ? {} : {class: "bad"}, reachable ? "yes" : "no"))));
   redraw(at("requests").querySelector("tbody"), [group.requests, self], () => group.requests.length
     ? group.requests.map(asked => request_row(asked, self))
     : make("tr", {}, make("td", {colspan: 5, class: "soft"}, "No member asks for a change.")));

@@ -34,6 +34,16 @@ class Page(GroupCase):
             browser.run("document.querySelector('#group-requests button').click()")
             browser.wait(f"document.getElementById('group-members').innerText.includes('{new.id}')")
 
+            new.ask("wait voting 3 60")
+            new.ask(f"leave {ann.id}", f"leave {ann.id}")
+            browser.wait("document.getElementById('group-requests').innerText.includes('this node leaves')")
+            new.stop()
+            browser.wait("document.getElementById('group-health')?.innerText.includes('cannot decide')")
+            browser.run("window.asked = []; window.confirm = text => asked.push(text) === 1; undefined")
+            browser.run("document.querySelector('#group-requests button').click()")
+            browser.wait("document.getElementById('group-told').innerText.includes('too few members')")
+            self.assertIn("loses its vote", browser.run("asked[0]"))
+
 
 if __name__ == "__main__":
     if not find_chromium():

@@ -395,8 +395,9 @@ class Operations(ClusterCase):
         workers = self.start_workers(2, nodes=2)
         nodes = eventually(lambda: json.loads(workers[0].obey("status", "--json"))["nodes"])
         node = next(each for each in nodes if each["worker"] == "worker-2")
-        for words in ("trust me", "add 3"):
+        for words in ("trust me", "add 3 --id=first"):
             workers[0].obey("call", node["name"], *words.split())
+        eventually(lambda: expect(workers[0].obey("call", node["name"], "operation", "first"), "delivered\n"))
         self.assertIn("1 nodes stay there", workers[0].obey("drain", "worker-2"))
         workers[0].obey("resume", "worker-2")
         workers[1].kill()

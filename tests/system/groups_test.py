@@ -181,6 +181,16 @@ class Years(GroupCase):
             node.stop()
         subprocess.run([TROUPE, "lab", "audit", ann.folder, new.folder], check=True, capture_output=True)
 
+    def test_ids_and_positions_survive_what_clients_do_to_them(self):
+        node = self.start()
+        node.ask("trust me", 'add 1 --id="first"', "wait read {1} 60")
+        for name in ("first", "%22first%22"):
+            expect(node.json(f"/api/v1/agreement/operation?id={name}"), {"status": "delivered"})
+        _, position, _ = next(self.events(node))
+        expect(next(self.events(node, f"?after={position}"))[:2], ("subscribed", position))
+        later = position.removesuffix(".1.0") + ".2.0"  # as after a restore from a backup
+        expect(fetch(node.api, "GET", f"/api/v1/agreement/operations?after={later}")[0].status, 400)
+
     def test_an_open_group_moves_to_approval_with_its_value(self):
         old = self.start(*OPEN)
         old.ask("trust me", "add 3", "wait read {3} 60")

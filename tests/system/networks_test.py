@@ -6,6 +6,7 @@ The classes Cuts and Containers run in network namespaces, and are skipped if th
 import json
 import os
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -169,6 +170,12 @@ class Settings(NodesCase):
         port = first.address.split("/")[4]
         node = self.start("--listen", f"/ip4/127.0.0.1/tcp/{port}", "--peer", f"127.0.0.1:{port}")
         node.wait_for_line("(it leads to ourselves)")
+
+    def test_a_refusal_over_tcp_is_told_although_udp_is_dropped(self):
+        with socket.socket() as closed, socket.socket(type=socket.SOCK_DGRAM) as silent:
+            closed.bind(("127.0.0.1", 0))
+            silent.bind(closed.getsockname())
+            self.assertIn("Connection refused", self.start().ask(f"peer 127.0.0.1:{closed.getsockname()[1]}"))
 
     def test_host_and_port_find_a_node_that_has_only_quic(self):
         port = self.start(*QUIC).address.split("/")[4]

@@ -283,8 +283,11 @@ int run_cluster_remove(const cluster_options& options) {
 }
 
 int run_cluster_call(const cluster_options& options) {
+  auto words = options.words;
+  if (!options.operation_id.empty())
+    words.push_back("--id=" + options.operation_id);
   const auto told = cluster_line{options}.call(
-    [&](const cluster::client& to, const auto& done) { to.execute(options.name, options.words, done); });
+    [&](const cluster::client& to, const auto& done) { to.execute(options.name, words, done); });
   if (!told)
     return cluster_failed(told.error().text);
   std::cout << *told << (told->empty() ? "" : "\n");

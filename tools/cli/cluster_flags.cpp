@@ -184,6 +184,10 @@ void add_cluster(CLI::App& app, std::function<int()>& chosen) {
   const auto call = add_order("call", "run a command of the console on a node", run_cluster_call);
   call.first->add_option("node", call.second->name, "such as node-1")->required()->type_name("NODE");
   call.first->add_option("words", call.second->words, "such as: add 3")->required()->type_name("COMMAND");
+  call.first
+    ->add_option("--id", call.second->operation_id, "the id of the operation, so that a repeat happens once")
+    ->check([](const std::string& id) { return std::string{id.empty() ? "the id is empty" : ""}; })
+    ->type_name("NAME");
 }
 
 } // namespace troupe::cli

@@ -130,6 +130,7 @@ struct cluster_options {
   std::string address; ///< IP of this machine; empty: it is looked for
   std::string kinds;   ///< "bench", or "lab+" and a number of upgrades, for the workers of these commands
   std::vector<std::string> words;
+  std::string operation_id;
   bool beating = false; ///< the process that runs the nodes, below the one that keeps it alive
   bool json = false;
   std::string announce = {};

@@ -60,13 +60,23 @@ void dial_in_progress::began(dial_candidate& address, link_id connection, time_p
   next_at(address.at.kind) = now + silence;
   last_resort_at_ = std::max(last_resort_at_, now + last_resort_after);
   // A circuit may need a connection to the relay first, and each of its round trips takes two hops.
-  trying.push_back({connection, address.at.kind, now + (address.relay ? 2 : 1) * limit});
+  const auto due = now + (address.relay ? 2 : 1) * limit;
+  auto over_tcp = address.at;
+  over_tcp.kind = transport_kind::tcp;
+  const bool follows_tcp = address.at.kind == transport_kind::quic && !address.relay && trying.empty() &&
+                           std::ranges::any_of(addresses, [&](const dial_candidate& one) {
+                             return one.tried && one.at == over_tcp;
+                           });
+  trying.push_back(
+    {connection, address.at.kind, follows_tcp ? std::min(due, now + quic_after_tcp) : due, due});
 }
 
 void dial_in_progress::progressed(link_id connection, time_point now) {
   last_resort_at_ = next_at(transport_kind::quic) = now + patience;
+  const auto attempt = std::ranges::find(trying, connection, &dial_attempt::connection);
+  attempt->due = attempt->due_if_answered;
   // A network may let the first packets of UDP through and drop later ones, so TCP never waits for QUIC.
-  if (std::ranges::find(trying, connection, &dial_attempt::connection)->kind == transport_kind::tcp)
+  if (attempt->kind == transport_kind::tcp)
     next_at(transport_kind::tcp) = now + patience;
 }
 

@@ -29,6 +29,7 @@ struct dial_attempt {
   link_id connection;
   transport_kind kind;
   time_point due;
+  time_point due_if_answered = due;
 };
 
 struct dial_in_progress {
@@ -41,6 +42,10 @@ struct dial_in_progress {
   static constexpr duration patience = std::chrono::seconds{2};
   /// Time without an answer at the last ordinary address until a last resort is tried.
   static constexpr duration last_resort_after = std::chrono::milliseconds{500};
+
+  /// Time for a first answer over QUIC, after TCP has failed at the same host and port. Many networks drop
+  /// UDP, and the dial must end before TCP is tried again.
+  static constexpr duration quic_after_tcp = std::chrono::seconds{1};
 
   dial_request request;
   std::vector<dial_candidate> addresses; ///< in the order of preference

@@ -30,7 +30,8 @@ signature_lists former_seals(std::string_view network, const Proof& proof, gener
   return all;
 }
 
-/// Why a proof is refused that no list has verified. After a repair, a member that sends it need not have lied.
+/// Why a proof is refused that no list has verified. After a repair, a member that sends it need not have
+/// lied.
 inline brb_errc false_quorum(const membership::view& now, generation gen, const peer_id& from) {
   return now.was_repaired(gen) && now.was_member(from) ? brb_errc::not_enough_signatures_to_form_quorum
                                                        : brb_errc::proof_contains_invalid_signatures;

@@ -2,6 +2,7 @@
 #include "actors/agreement/broadcast/operations.hpp"
 
 #include "actors/agreement/group/approval_rules.hpp"
+#include "actors/agreement/group/quorum.hpp"
 
 namespace troupe::brb {
 
@@ -40,7 +41,7 @@ void operations::submit(request_id id, std::vector<command> commands, answer_whe
 void operations::enqueue(command_ref one) {
   if (one.name && join_first(one))
     return;
-  if (one.name && memory_.ids.has_gap())
+  if (one.name && (memory_.ids.has_gap() || may_lack_slots()))
     return finish(one, name(brb_errc::ids_lost));
   if (one.name && memory_.ids.size() + queued_ids_.size() >= options_.ids_max)
     return finish(one, name(brb_errc::too_many_ids));
@@ -68,6 +69,8 @@ bool operations::join_first(const command_ref& repeat) {
     finish(repeat, name(brb_errc::id_reused));
   else if (known == nullptr)
     wait_in(queued->repeats);
+  else if (is_superseded(known->sequence))
+    finish(repeat, name(brb_errc::key_replaced));
   else if (const auto open = slots_.find(known->sequence); open == slots_.end())
     finish(repeat, known->sequence <= memory_.of(self_).delivered() ? "" : name(brb_errc::checkpoint_damaged));
   else if (open->second.started && repeat.of->when == answer_when::promised)
@@ -84,13 +87,44 @@ expected<operation_status, brb_errc> operations::status_of(std::string id) {
   if (const auto* const known = memory_.ids.find(hash))
     return known->sequence <= memory_.of(self_).delivered() ? delivered
            : view_.is_member(self_)                         ? waiting
+           : is_superseded(known->sequence)                 ? unknown
                                                             : suspended;
   if (queued_ids_.contains(hash))
     return waiting;
   if (memory_.ids.has_gap() || view_.has_lost_promises)
     return unexpected(view_.has_lost_promises ? brb_errc::promises_lost : brb_errc::ids_lost);
   // After a restore from a backup, the operation may be one that the log lacks.
-  return knows_last_slot() || !view_.is_member(self_) ? unknown : waiting;
+  if (view_.is_member(self_))
+    return knows_last_slot() ? unknown : waiting;
+  return may_lack_slots() ? suspended : unknown;
+}
+
+void operations::on_vector(const peer_id& from, const delivered_vector& vector) {
+  if (view_.is_member(self_))
+    told_.clear();
+  else if (view_.is_member(from))
+    told_[from] = vector;
+}
+
+/// Whether the new key has begun without this slot. Those who echo its first slot have all that will ever be
+/// delivered of ours, and one of them is in each quorum.
+bool operations::is_superseded(std::uint64_t sequence) const {
+  const auto heirs = view_.later_keys(self_);
+  const auto is_past = [&](const auto& one) {
+    return view_.is_member(one.first) && at(one.second, heirs.front()) > 0 &&
+           at(one.second, self_) < sequence;
+  };
+  return !heirs.empty() && sequence > memory_.of(self_).delivered() &&
+         is_quorum(static_cast<std::size_t>(std::ranges::count_if(told_, is_past)), view_.voters().size());
+}
+
+/// Whether this node is a former member that may have started from a backup.
+bool operations::may_lack_slots() const {
+  if (view_.is_member(self_) || !view_.was_member(self_) || !options_.may_have_signed)
+    return false;
+  const auto has_no_more = [this](const auto& one) { return at(one.second, self_) <= last_sequence(); };
+  return !view_.voters().empty() &&
+         !(is_quorum(told_.size(), view_.voters().size()) && std::ranges::all_of(told_, has_no_more));
 }
 
 // A wall clock that steps forward must not make the node forget.
@@ -165,7 +199,7 @@ void operations::take_over() {
   if (!memory_.has_settled || !knows_last_slot() || last_sequence() > 0 || why_not_now() ||
       std::exchange(has_taken_over_, true))
     return;
-  if (auto first = ledger_.first_command())
+  if (auto first = ledger_.first_command(self_))
     queue_.push_front({std::make_shared<request>(
                          request{{}, {*std::move(first)}, answer_when::promised, out_.now(), {}, {""}, 1}),
                        0});

@@ -39,6 +39,8 @@ public:
   void flush();
 
   void on_echo(const peer_id& from, const echo_message& what);
+  /// From the vectors of the members, a former member learns what has become of its slots.
+  void on_vector(const peer_id& from, const delivered_vector& vector);
   /// Refuses a peer's vector that lacks our id, or claims more of our slots than we have issued.
   std::optional<brb_errc> check(const delivered_vector& vector) const;
   /// Our own slots may have been delivered.
@@ -79,6 +81,8 @@ private:
 
   void enqueue(command_ref one);
   bool join_first(const command_ref& repeat);
+  bool is_superseded(std::uint64_t sequence) const;
+  bool may_lack_slots() const;
   void dequeue(std::vector<command_ref>& into);
   void refuse_first(std::string_view why);
   void expire_ids();
@@ -99,6 +103,7 @@ private:
   std::map<std::uint64_t, slot> slots_; ///< not delivered yet; pipeline_max
   batch_pacer pacer_;
   time_point last_cut_{};
+  std::map<peer_id, delivered_vector> told_; ///< by member, while this node is none
   bool has_taken_over_ = false;
   bool overflowed_ = false;          ///< the last batch had no room for the bytes of all commands
   membership::view_ptr shared_view_; ///< a copy for instances, which run on other threads

@@ -6,13 +6,13 @@
 namespace troupe::membership {
 namespace {
 
-/// A new key gets an account. So unless the old key agrees, all other members must.
+/// A new key gets an account. So unless the old key agrees, all other members must, and never one alone.
 std::size_t needed_for(const std::vector<approval>& given, const view& now) {
   const auto members = now.voters().size();
   const auto& old = given.front().change.replaces;
   if (old.empty() || std::ranges::count(given, old, &approval::member) > 0)
     return approvals_needed(members);
-  return now.is_member(old) ? members - 1 : members;
+  return now.is_member(old) ? std::max<std::size_t>(members - 1, 2) : members;
 }
 
 } // namespace

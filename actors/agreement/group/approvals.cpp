@@ -95,6 +95,12 @@ void approvals::send_to(const peer_id& member) {
     journal_.send_when_synced(member, open_approvals{*view_.group, std::move(own)});
 }
 
+void approvals::on_connected(const peer_id& peer) {
+  send_to(peer);
+  if (view_.is_member(peer))
+    advance();
+}
+
 // ---- the approvals of others
 
 void approvals::on_approvals(const peer_id& from, const open_approvals& told) {
@@ -142,6 +148,9 @@ void approvals::take(const peer_id& from, const open_approvals& verified) {
 
 void approvals::on_members_changed() {
   logged_.clear();
+  std::erase_if(confirmed_, [this](const reconfig& one) {
+    return view_.is_member(one.who) == (one.kind == change_kind::join);
+  });
   // If `trust` has settled a request, a later `untrust` must not open it again.
   if (auto own = own_open(); own != memory_.own_approvals)
     journal_.write(approved_promise{{*view_.group, std::move(own)}});
@@ -171,10 +180,11 @@ void approvals::publish_requests() {
 void approvals::advance() {
   publish_requests();
   for (const auto& [change, given] : view_.requests)
-    if (approvals_missing(change, view_) == 0)
-      voting_.propose(change, [](auto) {});
-    else
+    if (approvals_missing(change, view_) > 0)
       approve_if_listed(change);
+    // Another change may have come first, so what was harmless at its approval may now cost the quorum.
+    else if (confirmed_.contains(change) || !agreement::vote_warning(view_.voters(), reachable_, change))
+      voting_.propose(change, [](auto) {});
 }
 
 /// A member drops approvals while it lags, and forgets those of others when it restarts. A proposal fails

@@ -19,9 +19,12 @@ public:
   void approve(const reconfig& change, const completion& done);
   void on_approvals(const peer_id& from, const open_approvals& told);
   void on_members_changed();
-  void send_to(const peer_id& member);
+  /// This node is to propose the change even if it costs the quorum. A restart forgets that.
+  void confirm(const reconfig& change) { confirmed_.insert(change); }
+  void on_connected(const peer_id& peer);
 
 private:
+  void send_to(const peer_id& member);
   bool is_open(const approval& given) const;
   std::vector<approval> own_open() const;
   std::optional<membership_errc> check_request(const reconfig& change) const;
@@ -39,6 +42,7 @@ private:
   std::multiset<peer_id> verifying_;
   std::map<peer_id, std::size_t>
     logged_; ///< requests of each member in this generation; the log gets the first ones
+  std::set<reconfig> confirmed_;
   std::set<reconfig> approving_in_advance_;
   duration repeat_after_{};
   brb::timer repeat_timer_;

@@ -21,12 +21,15 @@ bool member_history::may_force(const reconfig& change) const {
   std::size_t count = 0;
   for (const auto& [gen, changes] : forced_)
     count += changes.size() - (gen == view.gen && changes.contains(change));
-  return count < forced_max && (!view.needs_approval || former_voters_.size() < forced_max);
+  return count < forced_max && view.repair_log.size() < repair_log_max &&
+         (!view.needs_approval || former_voters_.size() < forced_max);
 }
 
 void member_history::force(generation gen, const reconfig& change) {
   const bool joins = change.kind == change_kind::join;
-  const auto opposite = opposite_of(change);
+  const reconfig opposite{joins ? change_kind::leave : change_kind::join, change.who};
+  if (frozen_ && !view.founders.empty())
+    note_repair(gen, change, opposite);
   if (gen == view.gen) {
     if (is_voting_)
       former_voters_.insert(view.voters());
@@ -36,8 +39,6 @@ void member_history::force(generation gen, const reconfig& change) {
   }
   forced_[gen].erase(opposite);
   forced_[gen].insert(change);
-  if (frozen_ && !view.founders.empty())
-    ever_forced_.emplace(gen, change);
   update_members_from(gen);
   const auto& first = view.members.begin()->second;
   const auto group = first.empty() ? std::nullopt : std::optional{make_group_id(network_, first)};
@@ -46,7 +47,20 @@ void member_history::force(generation gen, const reconfig& change) {
   // At a start, a checkpoint freezes the group id before the log names the founders.
   if (view.group == group)
     view.founders = first;
-  update_repairs();
+}
+
+// A command that changes nothing is left out, so that all nodes with the same members have the same repairs.
+void member_history::note_repair(generation gen, const reconfig& change, const reconfig& opposite) {
+  const auto* const members = view.members_of(gen); // Null if the file names a later generation.
+  if (members != nullptr ? members->contains(change.who) == (change.kind == change_kind::join)
+                         : forced_[gen].contains(change))
+    return;
+  view.repair_log.emplace_back(gen, change);
+  auto& open = view.repairs[gen];
+  if (open.erase(opposite) == 0)
+    open.insert(change);
+  if (open.empty())
+    view.repairs.erase(gen);
 }
 
 void member_history::decide(const signed_vote_ptr& vote) {
@@ -64,7 +78,6 @@ void member_history::decide(const signed_vote_ptr& vote) {
     if (!change.replaces.empty())
       view.predecessors.emplace(change.who, change.replaces);
   update_members_from(vote->gen);
-  update_repairs();
 }
 
 void member_history::freeze(const group_id& group) {
@@ -72,40 +85,15 @@ void member_history::freeze(const group_id& group) {
     view.group = group;
 }
 
-/// Empty for generation 0.
-std::set<peer_id> member_history::voted_members(generation gen) const {
-  const auto vote = view.history.find(gen);
-  if (vote == view.history.end())
-    return {};
-  auto members = std::prev(view.members.lower_bound(gen))->second;
-  apply_all(vote->second->changes, members);
-  return members;
-}
-
 // `first` is usually the current generation. The file of the group, or an old log, may repair an earlier one.
 void member_history::update_members_from(generation first) {
   for (auto at = view.members.lower_bound(first); at != view.members.end(); ++at) {
     auto& [gen, members] = *at;
-    members = voted_members(gen);
+    members = at == view.members.begin() ? std::set<peer_id>{} : std::prev(at)->second;
+    if (const auto vote = view.history.find(gen); vote != view.history.end())
+      apply_all(vote->second->changes, members);
     if (const auto forced = forced_.find(gen); forced != forced_.end())
       apply_all(forced->second, members); // after the vote, so that `untrust` can undo it
-  }
-}
-
-// Commands that have changed nothing are left out, so that all nodes with the same members get the same list.
-void member_history::update_repairs() {
-  view.repairs.clear();
-  view.undone.clear();
-  for (const auto& [gen, changes] : forced_) {
-    const auto before = gen == generation{} ? view.founders : voted_members(gen);
-    for (const auto& change : changes) {
-      const bool has_opposite = was_forced(gen, opposite_of(change));
-      // Commands for a later generation come from a file, which only lists those that did something.
-      if (gen > view.gen ? !has_opposite : before.contains(change.who) != (change.kind == change_kind::join))
-        view.repairs[gen].insert(change);
-      else if (has_opposite)
-        view.undone[gen].insert(opposite_of(change));
-    }
   }
 }
 

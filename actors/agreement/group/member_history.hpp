@@ -8,6 +8,7 @@
 namespace troupe::membership {
 
 constexpr std::size_t forced_max = 256; ///< forced changes over the life of the group
+constexpr std::size_t repair_log_max = 4 * forced_max; ///< An undone change counts here, too.
 
 class member_history {
 public:
@@ -17,8 +18,6 @@ public:
   bool may_force(const reconfig& change) const;
   /// Changes a generation without a vote. In generation 0 it also changes the group id, until freeze().
   void force(generation gen, const reconfig& change);
-  /// Whether force() has ever been called with these arguments, after the founders were fixed.
-  bool was_forced(generation gen, const reconfig& change) const { return ever_forced_.contains({gen, change}); }
   /// This node has voted on `gen`.
   void voted(generation gen) { is_voting_ = is_voting_ || gen == view.gen.next(); }
   /// The members before each forced change since this node first voted on the next generation. Earlier sets
@@ -33,16 +32,14 @@ public:
   membership::view view;
 
 private:
-  std::set<peer_id> voted_members(generation gen) const;
+  void note_repair(generation gen, const reconfig& change, const reconfig& opposite);
   void update_members_from(generation first);
-  void update_repairs();
 
   std::string network_;
   bool frozen_ = false;
   bool is_voting_ = false;
   std::set<std::set<peer_id>> former_voters_;
   std::map<generation, std::set<reconfig>> forced_;
-  std::set<std::pair<generation, reconfig>> ever_forced_;
 };
 
 } // namespace troupe::membership

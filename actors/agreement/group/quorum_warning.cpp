@@ -68,4 +68,21 @@ std::optional<std::string> absence_line(const std::set<peer_id>& voters, const s
                      brb::quorum(voters.size()), voters.size(), fmt::join(missing, ", "));
 }
 
+std::optional<std::string> standing_line(const membership::view& now, const peer_id& self,
+                                         const std::set<peer_id>& reachable) {
+  if (now.has_lost_promises)
+    return std::string{"not healthy: "} + lost_promises_text;
+  if (now.is_member(self))
+    return absence_line(now.voters(), reachable);
+  if (now.was_member(self))
+    return now.is_replaced(self) ? "the key of this node has been replaced" : "this node has left its group";
+  if (now.has_consented)
+    return "this node has agreed to join, and has seen no vote that lets it in. If the members list it "
+           "already, start it with the file that the command group prints there";
+  if (now.group && (now.heard.empty() || now.is_cut_off))
+    return "this node is no member, and its value may be old: it needs today's file of the group, and a "
+           "connected member that lists it in agreement.readers";
+  return std::nullopt;
+}
+
 } // namespace troupe::agreement

@@ -3,7 +3,7 @@
 // warning. Pure. It also has the lines of the command health.
 #pragma once
 
-#include "messages/codec/membership_codec.hpp"
+#include "actors/agreement/group/view.hpp"
 
 #include <optional>
 #include <set>
@@ -15,6 +15,10 @@ inline constexpr const char* lost_promises_text = "the group knows an operation 
                                                   "directory lacks, as after a lost disk or a restore "
                                                   "from a backup. So this node signs nothing more (start a "
                                                   "node with a new key, and let the others type replace)";
+
+inline constexpr const char* no_consent_text =
+  " (the new node must be connected, and have the --type, --group-changes, founders and repairs of the file "
+  "that the command group prints now)";
 
 bool has_quorum(const std::set<peer_id>& voters, const std::set<peer_id>& reachable);
 /// Returns a warning if the `reachable` voters are a quorum now, but would not be after `who` becomes a
@@ -28,5 +32,8 @@ std::optional<std::string> vote_warning(const std::set<peer_id>& voters, const s
 /// Names the voters that are not reachable, if there are any. The line begins with "not healthy" if the others
 /// are no quorum.
 std::optional<std::string> absence_line(const std::set<peer_id>& voters, const std::set<peer_id>& reachable);
+/// What the operator of `self` should know about its place in the group, if anything.
+std::optional<std::string> standing_line(const membership::view& now, const peer_id& self,
+                                         const std::set<peer_id>& reachable);
 
 } // namespace troupe::agreement

@@ -10,58 +10,55 @@
 #include <sstream>
 
 namespace troupe::membership {
-namespace {
-
-repair_commands flattened(const repair_list& all) {
-  repair_commands commands;
-  for (const auto& [gen, changes] : all)
-    for (const auto& change : changes)
-      commands.emplace_back(gen, change);
-  return commands;
-}
-
-} // namespace
 
 std::optional<digest> digest_of(const repair_list& all) {
   if (all.empty())
     return std::nullopt;
-  const auto text = fmt::format("{}", fmt::join(lines_of(flattened(all)), "\n"));
+  repair_commands sorted;
+  for (const auto& [gen, changes] : all)
+    for (const auto& change : changes)
+      sorted.emplace_back(gen, change);
+  const auto text = fmt::format("{}", fmt::join(lines_of(sorted), "\n"));
   return sha256(as_bytes(text));
 }
 
 std::vector<std::set<peer_id>> former_members(const view& now, generation gen) {
-  std::set<reconfig> changes;
-  for (const auto* const list : {&now.repairs, &now.undone})
-    if (list->contains(gen))
-      changes.insert_range(list->at(gen));
+  std::set<peer_id> named;
+  for (const auto& [each, change] : now.repair_log)
+    if (each == gen)
+      named.insert(change.who);
   const auto* const members = now.members_of(gen);
   if (members == nullptr)
     return {};
   std::vector all{*members};
-  for (const auto& change : changes) {
+  for (const auto& who : named) {
     const auto known = all.size();
-    const auto first = changes.size() <= repair_steps_max ? 0 : known - 1;
+    const auto first = named.size() <= repair_steps_max ? 0 : known - 1;
     for (auto each = first; each < known; ++each) {
       auto other = all[each];
-      if (other.erase(change.who) == 0)
-        other.insert(change.who);
+      if (other.erase(who) == 0)
+        other.insert(who);
       all.push_back(std::move(other));
     }
   }
   return {all.rbegin(), all.rend() - 1};
 }
 
-repair_commands commands_of(const view& now) {
-  auto commands = flattened(now.repairs);
-  for (const auto& [gen, change] : flattened(now.undone))
-    commands.insert(commands.end(), {{gen, change}, {gen, opposite_of(change)}});
-  return commands;
+repair_commands missing_from(repair_commands log, const repair_commands& listed) {
+  repair_commands missing;
+  for (const auto& one : listed)
+    if (const auto had = std::ranges::find(log, one); had != log.end())
+      log.erase(had);
+    else
+      missing.push_back(one);
+  return missing;
 }
 
 std::vector<std::string> lines_of(const repair_commands& all) {
   std::vector<std::string> lines;
   for (const auto& [gen, change] : all)
-    lines.push_back(fmt::format("{} {} {}", gen.value(), change.kind == change_kind::join ? "trust" : "untrust",
+    lines.push_back(fmt::format("{} {} {}", gen.value(),
+                                change.kind == change_kind::join ? "trust" : "untrust",
                                 to_base58(change.who)));
   return lines;
 }

@@ -16,8 +16,9 @@ std::optional<digest> digest_of(const repair_list& all);
 /// The other sets of members that a generation may have had, as the order of its repairs is not known.
 std::vector<std::set<peer_id>> former_members(const view& now, generation gen);
 
-/// The commands that give another node the same repairs, the undone ones included.
-repair_commands commands_of(const view& now);
+/// The `listed` commands that a node with this log has not had. They are counted for each generation and
+/// peer, so an old list brings nothing back that the operator has undone since.
+repair_commands missing_from(repair_commands log, const repair_commands& listed);
 /// One line for each command, such as "3 untrust 12D3KooW..".
 std::vector<std::string> lines_of(const repair_commands& all);
 std::optional<std::pair<generation, reconfig>> parse_repair(std::string_view line);

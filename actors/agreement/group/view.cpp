@@ -13,11 +13,14 @@ std::optional<generation> view::last_generation(const peer_id& who) const {
 }
 
 bool view::was_member(const peer_id& who) const {
-  const auto names = [](const repair_list& all, const reconfig& change) {
-    return std::ranges::any_of(all, [&](const auto& one) { return one.second.contains(change); });
-  };
-  return last_generation(who) || names(repairs, {change_kind::leave, who}) ||
-         names(undone, {change_kind::join, who});
+  return last_generation(who) ||
+         std::ranges::any_of(repair_log, [&](const auto& one) { return one.second.who == who; });
+}
+
+bool view::is_untrusted(const peer_id& who) const {
+  return std::ranges::any_of(repairs, [&](const auto& one) {
+    return one.second.contains({change_kind::leave, who}) && last_generation(who) < one.first;
+  });
 }
 
 // Correct members vote for no circle of keys. The limits of both loops hold even if a quorum lies.

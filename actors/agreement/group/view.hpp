@@ -15,10 +15,6 @@ using repair_list = std::map<generation, std::set<reconfig>>;
 /// `trust` and `untrust` commands in their order, each with its generation.
 using repair_commands = std::vector<std::pair<generation, reconfig>>;
 
-inline reconfig opposite_of(const reconfig& change) {
-  return {change.kind == change_kind::join ? change_kind::leave : change_kind::join, change.who};
-}
-
 struct view {
   std::optional<group_id> group;                                          ///< none until somebody is trusted
   generation gen;                                                         ///< the current one
@@ -43,9 +39,13 @@ struct view {
   std::set<peer_id> heard = {}; ///< the connected peers that have told us what they have delivered
   std::map<peer_id, peer_id> predecessors = {}; ///< the key that each new key has replaced
   repair_list repairs = {};   ///< A joiner also knows those of generations that it has not reached yet.
-  repair_list undone = {};    ///< the repairs that the opposite command has ended
+  repair_commands repair_log = {}; ///< the commands that have made or undone a repair
+  bool has_first_value = false;    ///< Keys that have never been members may own a part of that value.
   bool has_consented = false; ///< Since its start, this node has agreed to join.
   bool has_caught_up = false; ///< Since its start, this node has once had all that a peer had delivered.
+  /// This node is no member, and gets nothing new from the members that it is connected to (presence.hpp).
+  bool is_cut_off = false;
+  std::set<peer_id> reachable = {}; ///< this node, and the members that could take part in a vote now
 
   /// The members of the current generation.
   const std::set<peer_id>& voters() const { return members.at(gen); }
@@ -63,7 +63,11 @@ struct view {
   std::optional<generation> last_generation(const peer_id& who) const;
   /// Whether it is a member of any generation, or was one until `untrust`.
   bool was_member(const peer_id& who) const;
-  bool was_repaired(generation g) const { return repairs.contains(g) || undone.contains(g); }
+  /// Whether `untrust` has removed it, and it has not come back.
+  bool is_untrusted(const peer_id& who) const;
+  bool was_repaired(generation g) const {
+    return std::ranges::contains(repair_log, g, &repair_commands::value_type::first);
+  }
   bool is_voted_on(const reconfig& change) const {
     return std::ranges::any_of(in_progress, [&](const auto& vote) { return vote->changes.contains(change); });
   }

@@ -91,7 +91,7 @@ std::optional<membership_errc> check_sponsor(const peer_id& self, const reconfig
     return membership_errc::promises_lost;
   if (now.voters().empty())
     return membership_errc::no_members;
-  if (const auto& old = change.replaces; !old.empty() && !now.was_member(old))
+  if (const auto& old = change.replaces; !old.empty() && !now.was_member(old) && !now.has_first_value)
     return membership_errc::leave_request_for_non_member;
   if (const auto wrong = check_change(change, now, members_max))
     return wrong;

@@ -45,6 +45,7 @@ voting::voting(const replica_part& shared, consents& joiners)
   : replica_part(shared), consents_(joiners), resend_after_(options_.vote_resend_first),
     resend_timer_(out_, [this] { on_resend_timer(); }) {
   memory_.members.view.needs_approval = options_.type.needs_approval;
+  memory_.members.view.has_first_value = options_.type.begins_with != nullptr;
   std::vector stored{memory_.own_vote};
   if (view_.needs_approval) {
     election_ = std::make_unique<rounds>(shared, [this] { respond_to(vote_of(self_)); });

@@ -135,7 +135,7 @@ void lock_import::on_answer(const peer_id& from, const lock_answer_ptr& what) {
 
 void lock_import::refuse_answer(const peer_id& from) const {
   // The proof may be from before a repair. Once we have fetched its slot, the next answer needs no proof.
-  if (view_.repairs.empty() && view_.undone.empty())
+  if (view_.repair_log.empty())
     return out_.refuse(from, brb_errc::signature);
   out_.push(behind{from, false});
 }

@@ -64,9 +64,11 @@ void totality::on_heartbeat() {
     ours.delivered.try_emplace(member, 0);
   for (auto& [peer, state] : peers_) {
     // Former members are told, too: they may have certificates that nobody else has.
-    // A reader is told so that it fetches what it lacks.
+    // A reader is told so that it fetches what it lacks. A node that `untrust` has removed is not told, as it
+    // would take itself for a member with a quorum.
     if (!std::exchange(state.told, true) &&
-        ((view_.is_member(self_) && view_.was_member(peer)) || options_.readers.contains(peer))) {
+        ((view_.is_member(self_) && view_.was_member(peer) && !view_.is_untrusted(peer)) ||
+         options_.readers.contains(peer))) {
       auto told = ours;
       told.delivered.try_emplace(peer, 0);
       if (told.delivered.size() <= delivered_max)

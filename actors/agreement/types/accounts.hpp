@@ -79,6 +79,8 @@ public:
   std::optional<wide> balance(const peer_id& owner) const;
   /// What this key has inherited, what that old key has inherited, and so on.
   std::vector<inheritance> inherited_by(const peer_id& owner) const;
+  /// The key that has inherited from this one last, or this one.
+  peer_id latest_key(const peer_id& owner) const;
   account at(const peer_id& owner) const;
   std::size_t size() const { return accounts_.size(); }
   /// 0: any balance is accepted, and `pay` is not.
@@ -86,7 +88,6 @@ public:
   const totals& paid_by(const peer_id& payer) const;
 
 private:
-  peer_id latest_key(const peer_id& owner) const;
   std::string payments_of(const peer_id& owner) const;
 
   std::uint64_t opening_balance_ = 0;

@@ -54,8 +54,8 @@ std::vector<inheritance> owner_outlook::inherited() const {
 std::optional<peer_id> owner_outlook::account_to_inherit() const {
   if (keys_ != nullptr)
     for (const auto& key : keys_->earlier_keys(owner_))
-      if (of_.at(key).open)
-        return key;
+      if (of_.at(key).open) // In an earlier group, another key may have inherited it.
+        return of_.latest_key(key) == key ? std::optional{key} : std::nullopt;
   return std::nullopt;
 }
 

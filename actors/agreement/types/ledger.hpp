@@ -36,8 +36,8 @@ public:
   std::optional<std::string> validate(const send_message& request);
 
   void apply(const certificate& agreed);
-  /// What this node begins with if it has replaced another key.
-  std::optional<command> first_command() const { return look_ahead(options_.self)->first_command(); }
+  /// What this key begins with if it has replaced another one.
+  std::optional<command> first_command(const peer_id& key) const { return look_ahead(key)->first_command(); }
 
 private:
   std::unique_ptr<data_type::outlook> look_ahead(const peer_id& source) const;

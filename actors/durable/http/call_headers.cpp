@@ -121,10 +121,14 @@ expected<std::string, explained> idempotency_key_of(const http_request& request)
   const auto lines = header_lines(request, "idempotency-key");
   if (lines.empty())
     return unexpected(explained{"an idempotency key only counts in the header Idempotency-Key"});
-  auto rest = lines.front();
-  if (lines.size() > 1 || is_list_of_keys(rest))
+  if (lines.size() > 1 || is_list_of_keys(lines.front()))
     return unexpected(
       explained{"the request has more than one Idempotency-Key: send one, in quotes if it has a comma"});
+  return idempotency_key_in(lines.front());
+}
+
+expected<std::string, explained> idempotency_key_in(std::string_view value) {
+  auto rest = value;
   std::optional<std::string> key{rest};
   if (take_prefix(rest, "\"")) {
     key = take_string(rest);

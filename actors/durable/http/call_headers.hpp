@@ -21,6 +21,8 @@ bool has_idempotency_key(const http_request& request);
 /// Returns the idempotency key, or "" if the request has none. A value in quotes is a String of RFC 8941,
 /// whose parameters are ignored. Any other value is the key as it stands.
 expected<std::string, explained> idempotency_key_of(const http_request& request);
+/// The same for the value of that header.
+expected<std::string, explained> idempotency_key_in(std::string_view value);
 
 /// Returns the value for call_request::if_match, which is only empty if the request has no If-Match. Also
 /// fails if a request other than GET has a condition that durable actors cannot check.

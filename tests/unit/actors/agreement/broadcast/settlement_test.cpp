@@ -151,6 +151,60 @@ TEST_CASE("new key: untrust keeps the id of a group that a file has founded", "[
   CHECK(cluster[3].members().size() == 2);
 }
 
+TEST_CASE_METHOD(bank, "new key: the old one learns what has become of its open operation", "[unit][brb]") {
+  const bool is_heard = GENERATE(false, true);
+  cluster.lose = [&](const peer_id& from, const peer_id& to, const packet& what) {
+    return is_heard ? to == actor_number(3) && std::holds_alternative<echo_message>(what)
+                    : from == actor_number(3) && std::holds_alternative<send_ptr>(what);
+  };
+  CHECK(run(3, transfer(0, 30, "rent")) == "no answer");
+  replace(3, 4, {0, 1, 2});
+  CHECK(balance(4) == (is_heard ? 70 : 100));
+  CHECK(cluster[3].status_of("rent") == (is_heard ? operation_status::delivered : operation_status::unknown));
+  CHECK(run(3, transfer(0, 30, "rent")) == (is_heard ? "" : "KeyReplaced"));
+}
+
+TEST_CASE_METHOD(bank, "new key: an old one that starts from a backup denies no operation", "[unit][brb]") {
+  const auto backup = cluster[3].driver().records;
+  CHECK(run(3, transfer(0, 30, "rent")).empty());
+  cluster[3].driver().records = backup;
+  cluster.restart(3);
+  for (std::size_t node = 0; node < 4; ++node)
+    cluster[node].untrust(3);
+  CHECK(cluster[3].status_of("rent") == operation_status::suspended);
+  CHECK(run(3, transfer(0, 30, "rent")) != "SourceIsNotVotingMember");
+}
+
+TEST_CASE("new key: one member of two cannot take the other's account", "[unit][brb]") {
+  agreement_cluster cluster{3, 2, 1, bank_cluster::rules()};
+  CHECK(cluster[0].replace(1, 2).empty());
+  drain(cluster);
+  CHECK(cluster[0].view().is_member(cluster[1].id));
+  CHECK(cluster[1].replace(1, 2).empty());
+  drain(cluster);
+  CHECK_FALSE(cluster[0].view().is_member(cluster[1].id));
+}
+
+TEST_CASE_METHOD(bank, "new key: a next group gives a former member's account back, but only once",
+                 "[unit][brb]") {
+  replace(3, 5, {3, 0});
+  auto type = rules();
+  type.begins_with = std::make_shared<const first_state>(cluster[0].data().save());
+  agreement_cluster next{7, 2, 1, type};
+  for (const auto& [old_key, new_key] : {std::pair{2U, 4U}, {3U, 6U}}) {
+    for (const auto member : {0U, 1U, 4U})
+      next[member].replace(old_key, new_key);
+    for (int round = 0; round < 3; ++round) {
+      drain(next);
+      next.expire_all();
+    }
+    CHECK(next[0].view().is_member(actor_number(new_key)));
+  }
+  const auto& value = dynamic_cast<const accounts::replica&>(next[0].data());
+  CHECK(value.balance(actor_number(4)) == 100);
+  CHECK_FALSE(value.balance(actor_number(6)));
+}
+
 TEST_CASE("new key: an open group has none", "[unit][brb]") {
   agreement_cluster cluster{5, 4};
   CHECK(cluster[0].replace(3, 4) == "OpenGroup");

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/agreement/group/presence.hpp"
 
-#include "tests/support/agreement_cluster.hpp"
+#include "tests/support/bank_cluster.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -23,6 +23,42 @@ TEST_CASE("presence: a connected member with other founders counts as away", "[u
     cluster[3].trust(founder);
   drain(cluster);
   CHECK(cluster[0].change_carefully(membership::change_kind::leave, 1).empty());
+}
+
+TEST_CASE("presence: of leaves at the same time, the one that would cost the quorum waits",
+          "[unit][membership]") {
+  const auto members = GENERATE(2U, 5U);
+  agreement_cluster cluster{members, members, 1, bank_cluster::rules()};
+  const auto settle = [&] {
+    for (int round = 0; round < 5; ++round) {
+      cluster.run();
+      cluster.expire_all();
+    }
+  };
+  settle();
+  if (members == 5) {
+    cluster[4].alive = false;
+    for (std::size_t node = 0; node < 4; ++node)
+      cluster[node].disconnect(4);
+  }
+  CHECK(cluster[0].change_carefully(membership::change_kind::leave, 0).empty());
+  CHECK(cluster[1].change_carefully(membership::change_kind::leave, 1).empty());
+  settle();
+  REQUIRE(cluster[0].members().size() == members - 1);
+  const std::size_t staying = cluster[0].view().is_member(cluster[0].id) ? 0 : 1;
+  CHECK(cluster[staying].leave(staying).empty());
+  settle();
+  CHECK(cluster[staying].members().size() == members - 2);
+}
+
+TEST_CASE("presence: a node that untrust has removed does not count on the others", "[unit][membership]") {
+  bank_cluster bank;
+  bank.cluster[3].alive = false;
+  for (std::size_t node = 0; node < 3; ++node)
+    bank.cluster[node].untrust(3);
+  bank.cluster.restart(3);
+  bank.settle();
+  CHECK(bank.cluster[3].change_carefully(membership::change_kind::leave, 0) == "QuorumAtRisk");
 }
 
 } // namespace presence_test

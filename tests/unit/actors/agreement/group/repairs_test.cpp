@@ -17,7 +17,7 @@ namespace {
 /// Starts the node again with the file that node 0 prints.
 void give_file(agreement_cluster& cluster, std::size_t to) {
   cluster[to].driver().options.founders = cluster[0].view().founders;
-  cluster[to].driver().options.repairs = membership::commands_of(cluster[0].view());
+  cluster[to].driver().options.repairs = cluster[0].view().repair_log;
   cluster.restart(to);
 }
 
@@ -73,13 +73,17 @@ TEST_CASE("repairs: an old file does not bring back one that the operator has un
   bank.cluster.restart(1);
   CHECK(bank.cluster[1].members().size() == 4);
   CHECK(bank.cluster[1].view().repairs.empty());
+  bank.cluster[0].trust(3);
+  bank.cluster[0].untrust(3);
+  give_file(bank.cluster, 1);
+  CHECK(bank.cluster[1].members().size() == 3);
 }
 
 TEST_CASE("repairs: a node that is trusted later verifies what came before", "[unit][brb]") {
   bank_cluster bank;
   auto& cluster = bank.cluster;
   const auto lost = GENERATE(1U, 2U, 3U);
-  const auto trusted = GENERATE_COPY(lost, 4U);
+  const auto trusted = GENERATE(true, false) ? lost : 4U;
   cluster[lost].alive = false;
   for (std::size_t member = 0; member < 4; ++member)
     if (member != lost)
@@ -114,7 +118,8 @@ TEST_CASE("repairs: their lines are read back, and other lines are refused", "[u
   const auto key = to_base58(change.who);
   CHECK(membership::parse_repair(line) == std::pair{generation{3}, change});
   CHECK(membership::parse_repair(" 3\tUntrust  " + key) == std::pair{generation{3}, change});
-  for (const auto& wrong : {"untrust " + key, "-3 untrust " + key, "3 leave " + key, line + " x", line.substr(0, 20)})
+  for (const auto& wrong :
+       {"untrust " + key, "-3 untrust " + key, "3 leave " + key, line + " x", line.substr(0, 20)})
     CHECK_FALSE(membership::parse_repair(wrong));
 }
 
@@ -139,7 +144,7 @@ TEST_CASE("former member: it learns of its removal, and of nothing later", "[uni
 
   std::size_t requests = 0;
   cluster.lose = [&](const peer_id&, const peer_id&, const brb::packet& what) {
-    requests += std::holds_alternative<brb::anti_entropy_request>(what) ? 1 : 0;
+    requests += std::holds_alternative<brb::anti_entropy_request>(what) ? 1U : 0U;
     return false;
   };
   for (int second = 0; second < 10; ++second) {
@@ -147,6 +152,7 @@ TEST_CASE("former member: it learns of its removal, and of nothing later", "[uni
     cluster.run();
   }
   CHECK(requests == 0);
+  CHECK(cluster[3].view().is_cut_off);
 
   cluster[0].driver().options.readers = {cluster[3].id};
   bank.settle();
