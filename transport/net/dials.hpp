@@ -45,7 +45,7 @@ struct dial_in_progress {
 
   /// Time for a first answer over QUIC, after TCP has failed at the same host and port. Many networks drop
   /// UDP, and the dial must end before TCP is tried again.
-  static constexpr duration quic_after_tcp = std::chrono::seconds{1};
+  static constexpr duration quic_after_tcp = std::chrono::milliseconds{700};
 
   dial_request request;
   std::vector<dial_candidate> addresses; ///< in the order of preference

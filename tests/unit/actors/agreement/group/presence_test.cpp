@@ -30,9 +30,9 @@ TEST_CASE("presence: of leaves at the same time, the one that would cost the quo
   const auto members = GENERATE(2U, 5U);
   agreement_cluster cluster{members, members, 1, bank_cluster::rules()};
   const auto settle = [&] {
-    for (int round = 0; round < 5; ++round) {
+    for (int round = 0; round < 60; ++round) {
       cluster.run();
-      cluster.expire_all();
+      cluster.pass(std::chrono::milliseconds{500});
     }
   };
   settle();
