@@ -40,8 +40,7 @@ struct save_checkpoint {
   stable_checkpoint what;
   operation_ids::saving ids = {};
 };
-/// Writes these changes to the record store, without an answer. They are only durable once the next
-/// checkpoint is stored.
+/// Writes these changes to the record store and syncs it, without an answer.
 struct change_records {
   std::vector<store::record_change> all;
 };

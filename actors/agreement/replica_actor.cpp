@@ -217,7 +217,7 @@ void replica_shell::carry_out(save_checkpoint& order) {
 }
 
 void replica_shell::carry_out(change_records& order) {
-  send(self_, links_.store, store::record_order{std::move(order.all)});
+  send(self_, links_.store, store::record_order{std::move(order.all), true});
 }
 
 void replica_shell::carry_out(answer& order) {

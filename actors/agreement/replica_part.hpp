@@ -40,7 +40,8 @@ protected:
   /// Whether the peer gets an answer at all, which may be empty.
   bool may_ask(const peer_id& who) const { return readable_until(who) || view_.was_member(who); }
 
-  /// Call it before a checkpoint is saved, which makes the memory and the log forget these slots.
+  /// Call it at the latest before a checkpoint is saved, which makes the memory and the log forget these
+  /// slots.
   void keep_history(const delivered_vector& covered) const {
     if (auto changes = memory_.history.add(memory_, covered, options_.history, options_.wall_ms());
         !changes.empty())

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/agreement/broadcast/operation_ids.hpp"
 
+#include "messages/crypto/short_hash.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <bit>
 #include <ranges>
 
 namespace troupe::brb {
@@ -21,12 +24,16 @@ bytes key_of_slot(std::uint64_t sequence) {
 } // namespace
 
 named_operation name_of(const command& what) {
-  auto text = fmt::format("{}:{}", what.action.size(), what.action);
-  for (const auto& argument : what.arguments)
-    fmt::format_to(std::back_inserter(text), "{}:{}", argument.size(), argument);
   named_operation name{};
   std::copy_n(sha256(as_bytes(what.id)).begin(), name.id.size(), name.id.begin());
-  std::copy_n(sha256(as_bytes(text)).begin(), name.command.size(), name.command.begin());
+  // This hash only has to catch a caller's mistake. The hash of each word is the key for the next one.
+  const auto add = [&name](std::string_view word) {
+    short_hash_key key{};
+    std::ranges::copy(name.command, key.begin());
+    name.command = std::bit_cast<command_hash>(short_hash(as_bytes(word), key));
+  };
+  add(what.action);
+  std::ranges::for_each(what.arguments, add);
   return name;
 }
 

@@ -15,6 +15,13 @@ bool checkpoints::is_newer(const delivered_vector& vector) const {
 
 void checkpoints::on_delivered(const certificate& slot) {
   logged_bytes_ += slot_overhead + 2 * slot.payload.size(); // the lock has the payload, too
+  // Promises wait while the store writes the history, so it gets many small parts and not one for a
+  // checkpoint.
+  unkept_bytes_ += slot_overhead + slot.payload.size();
+  if (unkept_bytes_ >= history_part_bytes && options_.checkpoint_every > 0) {
+    unkept_bytes_ = 0;
+    keep_history(memory_.delivered());
+  }
   on_progress();
 }
 

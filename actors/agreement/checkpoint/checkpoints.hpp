@@ -17,6 +17,7 @@ constexpr std::size_t checkpoint_checks_max = 8; ///< proofs whose signatures ar
 /// state.
 constexpr std::uint64_t small_state_max = 1u << 20;
 constexpr std::uint64_t slot_overhead = 1u << 10; ///< about the bytes of a slot's records, without payloads
+constexpr std::uint64_t history_part_bytes = 256U << 10U;
 
 class checkpoints : replica_part {
 public:
@@ -55,6 +56,7 @@ private:
   trailing_state trailing_;
   std::optional<time_point> first_delivery_; ///< since the last checkpoint
   std::uint64_t logged_bytes_ = 0;           ///< of the deliveries since then
+  std::uint64_t unkept_bytes_ = 0;           ///< of the deliveries since the history got its last part
   std::optional<proposal> ours_;
   time_point quiet_until_{}; ///< we propose nothing before: a proposal is open, or one has failed
   std::map<peer_id, proposer> proposers_; ///< members only

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Keeps the certificates that checkpoints have covered for a while, so that a program can go on reading
+// Keeps certificates for a while after a checkpoint has covered them, so that a program can go on reading
 // operations where it has stopped. They are in memory and in the record store. Agreement needs none of them.
 // Pure; part of the replica's memory.
 #pragma once

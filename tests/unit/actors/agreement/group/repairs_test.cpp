@@ -151,7 +151,7 @@ TEST_CASE("former member: it learns of its removal, and of nothing later", "[uni
     cluster.pass(std::chrono::seconds{1});
     cluster.run();
   }
-  CHECK(requests < 10); // It does not keep asking each of the four members.
+  CHECK(requests < 10);                      // It does not keep asking each of the four members.
   CHECK(cluster[3].leave(0) == "NonMember"); // A command brings the view up to date.
   CHECK(cluster[3].view().is_cut_off);
 
