@@ -125,7 +125,7 @@ TEST_CASE("types: a join of a node of another type fails and says what to check"
   set.type("trust me");
   const auto join = "join " + bank.actor();
   set.type(join); // may only warn of the quorum
-  CHECK(set.reply(join, "JoinWithoutConsent").find("same --type") != std::string::npos);
+  CHECK(set.reply(join, "JoinWithoutConsent").find("have the --type") != std::string::npos);
 }
 
 TEST_CASE("types: trust warns of a node that can never vote", "[system][types]") {

@@ -102,13 +102,14 @@ TEST_CASE("overlay: a node is found at its new address, although its clock was a
     options.config.data = scratch.path();
     const auto one = troupe::node::start(threads, std::move(options)).value();
     one->connect(other->listen_addresses().front(), [](const auto&) {});
-    const auto at = one->listen_addresses().front().without_peer();
+    auto at = one->listen_addresses();
+    std::ranges::transform(at, at.begin(), &troupe::multiaddr::without_peer);
     CHECK(wait_for([&] {
       using answer = troupe::expected<troupe::overlay::lookup::found, troupe::explained>;
       const auto found = troupe::ask<answer>(
         [&](auto done) { troupe::overlay::nodes{*other}.find(one->self(), std::move(done)); });
       return found && found->nodes.front()->number > ahead &&
-             found->nodes.front()->addresses == std::vector{at};
+             std::ranges::is_permutation(found->nodes.front()->addresses, at);
     }));
   }
 }
