@@ -130,6 +130,10 @@ class Scripts(ShortRun):
         [report] = self.script("reads", "--mb 64 --samples 1")
         self.assertEqual(list(report), ["follower", "blocks", "chunks"])
 
+    def test_topic_reader(self):
+        [report] = self.script("topic_reader", "--samples 1")
+        self.assertEqual(list(report), ["median_ms", "max_ms"])
+
     def test_snapshots(self):
         [report] = self.script("snapshots", "--nodes 3 --snapshots 2 --seconds 1 --rate 4 --samples 1 --mb 1")
         self.assertEqual(list(report), ["line", "mesh"])
