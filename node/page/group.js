@@ -47,7 +47,7 @@ async function send_approval(path) {
     if (!error.message.startsWith("QuorumAtRisk"))
       throw error;
     if (!confirm("After this change, too few members would be reachable, and the group could decide nothing. Approve it anyway?"))
-      throw new Error("too few members would be reachable");
+      throw new Error("too few members would be reachable", {cause: error});
     await load(`${path}${path.includes("?") ? "&" : "?"}force=true`, "POST");
   }
 }
