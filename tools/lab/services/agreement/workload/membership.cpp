@@ -134,8 +134,12 @@ void membership_workload::install(const change& what) {
 std::string membership_workload::missing(const std::map<node_index, node_status>& status) {
   if (options_.what->algorithm != algorithm::troupe)
     return {};
+  // A node that has left hears of no later generation.
+  std::optional<std::uint64_t> latest;
+  for (const auto& [node, told] : status)
+    latest = std::max<decltype(latest)>(latest, told.generation);
   for (const auto& [node, told] : status) {
-    if (!told.generation)
+    if (!told.generation || told.generation != latest)
       continue;
     const auto& members = told.members.at(*told.generation);
     std::map<node_index, change> last; // a node may join and leave several times
