@@ -115,9 +115,7 @@ public:
       request(self, to, answer_limit, brb::read_value{})
         .then(
           [=](const brb::value_read& told) {
-            if (!told.text && told.text.error().starts_with(name(brb::brb_errc::not_following)))
-              return; // A former member refuses to tell a value that is old.
-            at->hand_over([=, text = told.text.value_or("")] { found->value = text; });
+            at->hand_over([=, text = told.text ? *told.text : told.text.error()] { found->value = text; });
           },
           [](const caf::error&) {});
     });
