@@ -40,7 +40,7 @@ struct save_checkpoint {
   stable_checkpoint what;
   operation_ids::saving ids = {};
 };
-/// Writes these changes to the record store and syncs it, without an answer.
+/// Writes these changes to the record store, and syncs the store. No answer follows.
 struct change_records {
   std::vector<store::record_change> all;
 };

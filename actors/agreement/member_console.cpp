@@ -164,7 +164,7 @@ using change = void (group::*)(const peer_id&, group::answer<outcome>) const;
 
 struct member_command {
   std::string_view name;
-  std::string_view router; ///< its name in trace lines
+  std::string_view router; ///< The command's name in trace lines.
   std::string_view usage;
   std::string_view meaning;
   bool comes;

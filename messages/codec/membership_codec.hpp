@@ -115,7 +115,7 @@ struct consent_request {
   group_id group{};
   generation first;
   generation last;
-  std::optional<digest> repairs = {}; ///< of the sponsor's `trust` and `untrust`, if it has any
+  std::optional<digest> repairs = {}; ///< The digest of the sponsor's repairs, if it has any.
 };
 struct consent_answer {
   group_id group{};

@@ -8,7 +8,7 @@
 
 namespace troupe::transport {
 
-/// The address itself and, if it ends with /tcp/PORT, the QUIC address with the same host and port.
+/// Returns the address. If it ends with /tcp/PORT, the QUIC address with the same host and port follows.
 inline std::vector<multiaddr> with_quic(const multiaddr& address) {
   const auto port = address.value_of(multiaddr_code::tcp).value_or("");
   const auto text = address.text();

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A certificate or checkpoint from before a repair names its signers by their places among other members. A
-// node that comes later still has to verify it. Pure. See docs/protocols/membership.md, Repairs.
+// Verifies certificates and checkpoints from before a repair. Such a proof names its signers by their places
+// in the list of members, which the repair has changed. Pure. See docs/protocols/membership.md, Repairs.
 #pragma once
 
 #include "actors/agreement/broadcast/certificate_check.hpp"

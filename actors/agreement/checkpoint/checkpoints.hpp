@@ -56,7 +56,7 @@ private:
   trailing_state trailing_;
   std::optional<time_point> first_delivery_; ///< since the last checkpoint
   std::uint64_t logged_bytes_ = 0;           ///< of the deliveries since then
-  std::uint64_t unkept_bytes_ = 0;           ///< of the deliveries since the history got its last part
+  std::uint64_t unkept_bytes_ = 0;           ///< Bytes delivered since the last write of the history.
   std::optional<proposal> ours_;
   time_point quiet_until_{}; ///< we propose nothing before: a proposal is open, or one has failed
   std::map<peer_id, proposer> proposers_; ///< members only

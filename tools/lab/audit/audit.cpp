@@ -77,7 +77,7 @@ decoded_node decode(const stored_node& from, const std::string& network,
     }
   }
   add_electorates();
-  // A later member has the repairs in its log before the operations that preceded them.
+  // A node that joined after a repair has logged that repair first, and the older operations later.
   for (const auto& [g, members] : result.group.members)
     result.electorates[g].insert_range(membership::former_members(result.group, g));
   return result;
