@@ -154,6 +154,10 @@ group::answer<outcome> told(console_answer done, std::string doing) {
     auto why = how.error().text;
     if (why == name(membership::membership_errc::join_without_consent))
       why += no_consent_text;
+    if (why == name(membership::membership_errc::too_late_to_trust))
+      why += too_late_to_trust_text;
+    if (why == name(brb::brb_errc::ids_lost))
+      why += " (type health for the cause)";
     done(unexpected(explained{doing + ": " + why}));
   };
 }
@@ -164,6 +168,9 @@ std::vector<console_command> console_commands(const service_links& links, const 
   for (const auto& known : type_commands())
     all.push_back(of_type(known, of));
   all.push_back(operation_command(of));
+  all.push_back({"forget_ids", "help: forget_ids expects no arguments",
+                 "take new ids although earlier ones are lost, whose repeats then happen again", {}, 0, false,
+                 [of](const words&, const console_answer& done) { of.forget_ids(told(done, "forget_ids")); }});
   all.append_range(member_console_commands(links, of, lane, risks));
   const auto trace = [context = links.context](const std::string& line) {
     context.line(log_level::trace, "[P2P] router cmd " + line);

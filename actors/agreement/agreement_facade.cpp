@@ -160,6 +160,10 @@ void group::status_of(std::string id, answer<expected<brb::operation_status, exp
     [done](const std::string& why) { done(unexpected(explained{why})); });
 }
 
+void group::forget_ids(answer<outcome> done) const {
+  request_outcome(caller_, replica_, brb::give_up_ids{}, std::move(done));
+}
+
 std::string_view name(brb::operation_status status) {
   constexpr std::array<std::string_view, 4> names{"unknown", "waiting", "suspended", "delivered"};
   return names.at(static_cast<std::size_t>(status));

@@ -89,6 +89,8 @@ public:
   void execute(command what, answer<outcome> done, brb::answer_when when = brb::answer_when::promised) const;
   /// What has become of the operation that this node got with this id.
   void status_of(std::string id, answer<expected<brb::operation_status, explained>> done) const;
+  /// Ends the refusal IdsLost. An operation whose id this node lacks then happens again if it is repeated.
+  void forget_ids(answer<outcome> done) const;
   /// Runs several commands in order, which may share broadcasts. `done` gets the error of each, or
   /// an empty text for success.
   void execute_all(std::vector<command> what, answer<std::vector<std::string>> done,

@@ -208,6 +208,12 @@ void serve_change(const group& of, const peer_id& self, const http_request& aske
   });
 }
 
+void serve_forget_ids(const group& of, const peer_id& self, const http_request&, const http_reply& reply) {
+  of.forget_ids([of, self, reply](const group::outcome& how) {
+    how ? serve_members(of, self, reply) : reply(failed_command_response(how.error().text));
+  });
+}
+
 api_route member_route(const group& of, const peer_id& self, const std::string& name,
                        void (group::*change)(const peer_id&, group::answer<group::outcome>) const,
                        std::vector<std::string> parameters = {}) {
@@ -254,6 +260,8 @@ http_response failed_command_response(const std::string& error, bool has_id) {
                                    "for it among the group's operations before you send it to another node)");
   if (is(membership::name(membership::membership_errc::join_without_consent)))
     return http_error(409, error + no_consent_text);
+  if (is(membership::name(membership::membership_errc::too_late_to_trust)))
+    return http_error(409, error + too_late_to_trust_text);
   if (is(brb::name(brb_errc::id_reused)))
     return http_error(422, error + " (this Idempotency-Key belongs to another operation)");
   if (is(membership::name(membership::membership_errc::quorum_at_risk)))
@@ -279,6 +287,7 @@ std::vector<api_route> group_routes(const group& of, const peer_id& self) {
            .method = "POST",
            .takes_idempotency_key = true},
           {.path = "/operation", .serve = std::bind_front(serve_operation, of), .parameters = {"id"}},
+          {"/forget_ids", std::bind_front(serve_forget_ids, of, self), "POST"},
           {"/ask", with_command(of, serve_question), "POST"},
           member_route(of, self, "trust", &group::trust),
           member_route(of, self, "untrust", &group::untrust),

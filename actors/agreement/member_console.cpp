@@ -155,7 +155,7 @@ void warn_of(const membership::reconfig& what, bool is_forced, const service_lin
       const auto reachable = signing(connected, *now);
       answer(is_forced ? quorum_warning(now->voters(), reachable, what.who,
                                         what.kind == membership::change_kind::join)
-                       : vote_warning(now->voters(), reachable, what));
+                       : vote_warning(*now, reachable, what));
     });
   });
 }

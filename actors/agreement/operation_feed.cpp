@@ -3,6 +3,7 @@
 
 #include "actors/agreement/replica_memory.hpp"
 #include "messages/codec/hex.hpp"
+#include "messages/codec/packed.hpp"
 #include "messages/codec/peer_id_text.hpp"
 
 #include <fmt/format.h>
@@ -17,13 +18,14 @@ namespace {
 constexpr std::size_t feed_operations_max = 512;
 constexpr std::size_t feed_bytes_max = 256U << 10U;
 
-/// The text is the start of the group's id, and then `_PEER.SLOTS.OPERATIONS` for each source. No URL, header
+/// The text is the start of the group's id, and then `_PEER.SLOTS.OPERATIONS.MARK` for each source. No URL, header
 /// or shell needs these characters quoted.
 class feed_position {
 public:
   struct place {
     std::uint64_t slots = 0;      ///< The reader has seen these slots whole.
     std::uint32_t operations = 0; ///< It has seen so many of the next slot.
+    std::uint32_t mark = 0;       ///< of the last slot that it has begun; 0 if that is not known
     std::string source = {};      ///< in base58, which is slow to make
   };
 
@@ -49,7 +51,7 @@ public:
     auto made = group_;
     for (const auto& [source, one] : places_)
       if (one.slots > 0 || one.operations > 0)
-        fmt::format_to(std::back_inserter(made), "_{}.{}.{}", one.source, one.slots, one.operations);
+        fmt::format_to(std::back_inserter(made), "_{}.{}.{}.{}", one.source, one.slots, one.operations, one.mark);
     return made;
   }
 
@@ -60,11 +62,12 @@ private:
       return std::from_chars(digits.data(), end, into) == std::from_chars_result{end, {}};
     };
     const auto fields = text | std::views::split('.') | std::ranges::to<std::vector<std::string>>();
-    if (fields.size() != 3)
+    if (fields.size() != 4)
       return false;
     const auto source = parse_peer_id(fields[0]);
     return source && places_.size() < delivered_max && !places_.contains(*source) &&
-           is_number(fields[1], of(*source).slots) && is_number(fields[2], of(*source).operations);
+           is_number(fields[1], of(*source).slots) && is_number(fields[2], of(*source).operations) &&
+           is_number(fields[3], of(*source).mark);
   }
 
   std::string group_;
@@ -82,10 +85,30 @@ certificate_ptr next_certificate(const replica_memory& memory, const peer_id& so
   return known.certificate_of(std::max(sequence, known.forgotten + 1));
 }
 
+/// A short digest of what the slot holds. 0 without a certificate.
+std::uint32_t mark_of(const certificate* slot) {
+  return slot == nullptr ? 0 : unpacker{byte_view{slot->header.payload_digest}.first(4)}.u32();
+}
+
+/// Whether the reader has seen other operations than this node has. A group of one member uses its slots again
+/// after a restore, and the reader would skip them.
+bool is_of_other_history(feed_position& now, const replica_memory& memory, const peer_id& self) {
+  const auto last_begun = [&](const peer_id& source) {
+    return now.of(source).slots + (now.of(source).operations > 0 ? 1 : 0);
+  };
+  if (!self.empty() && last_begun(self) > memory.of(self).last_locked())
+    return true;
+  return std::ranges::any_of(memory.sources | std::views::keys, [&](const peer_id& source) {
+    const auto known = now.of(source).mark == 0 ? nullptr : next_certificate(memory, source, last_begun(source));
+    return known && known->header.sequence == last_begun(source) && mark_of(known.get()) != now.of(source).mark;
+  });
+}
+
 void add_slot(operation_page& to, feed_position& now, const certificate& slot, const data_type& type) {
   const auto& header = slot.header;
   auto& place = now.of(header.source);
   const auto first = place.operations;
+  place.mark = mark_of(&slot);
   const auto all = decode_batch(slot.payload, header.operations).value_or(std::vector<byte_view>{});
   for (auto index = first; index < all.size(); ++index) {
     const bool is_last = index + 1 == all.size();
@@ -107,6 +130,7 @@ void add_missed(operation_page& to, feed_position& now, const replica_memory& me
     if (const auto last = next ? next->header.sequence - 1 : known.delivered(); last > place.slots) {
       to.missed.push_back({source, place.slots + 1, last});
       place.slots = last;
+      place.mark = 0;
       place.operations = 0;
     }
   }
@@ -140,14 +164,15 @@ expected<operation_page, brb_errc> operations_after(const replica_memory& memory
   feed_position now{*group};
   operation_page page;
   if (position == from_now) {
-    for (const auto& [source, last] : memory.delivered())
+    for (const auto& [source, last] : memory.delivered()) {
       now.of(source).slots = last;
+      now.of(source).mark = mark_of(next_certificate(memory, source, last).get());
+    }
     page.value = memory.value->read();
   } else if (position != from_start && !now.read(position)) {
     return unexpected(brb_errc::bad_position);
   }
-  // Such a position is from before a restore. The slots will be used again, and the reader would skip them.
-  if (!self.empty() && now.of(self).slots > memory.of(self).last_locked())
+  if (is_of_other_history(now, memory, self))
     return unexpected(brb_errc::bad_position);
   add_missed(page, now, memory);
   add_operations(page, now, memory);

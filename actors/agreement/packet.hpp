@@ -4,6 +4,7 @@
 #pragma once
 
 #include "messages/codec/frame_reader.hpp"
+#include "messages/codec/ids_codec.hpp"
 #include "messages/codec/lock_codec.hpp"
 
 #include <variant>
@@ -23,7 +24,7 @@ struct certificate_packet {
 using packet =
   std::variant<send_ptr, fragment_ptr, echo_message, certificate_packet, delivered_message,
                anti_entropy_request, anti_entropy_page, checkpoint_vote, checkpoint_ptr, state_request,
-               state_page, equivocation, lock_query, lock_answer_ptr, membership::signed_vote_ptr,
+               state_page, equivocation, lock_query, lock_answer_ptr, ids_query, ids_page, membership::signed_vote_ptr,
                membership::consent_request, membership::consent_answer, membership::open_approvals>;
 
 using frame =
@@ -31,7 +32,7 @@ using frame =
                flat<wire::BrbDelivered>, flat<wire::AntiEntropyRequest>, flat<wire::AntiEntropyPage>,
                flat<wire::BrbCheckpointVote>, flat<wire::BrbCheckpoint>, flat<wire::CheckpointStateRequest>,
                flat<wire::CheckpointStatePage>, flat<wire::BrbEvidence>, flat<wire::BrbLockQuery>,
-               flat<wire::BrbLocks>, flat<wire::MembershipVote>, flat<wire::ConsentRequest>,
+               flat<wire::BrbLocks>, flat<wire::BrbIdsQuery>, flat<wire::BrbIds>, flat<wire::MembershipVote>, flat<wire::ConsentRequest>,
                flat<wire::ConsentAnswer>, flat<wire::OpenApprovals>>;
 
 /// Whether the packet belongs to voting_protocol_id instead of protocol_id.

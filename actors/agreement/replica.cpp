@@ -69,6 +69,8 @@ void replica::on_packet(const peer_id& from, const packet& what) {
                  one.gen == retired_notice ? presence_.on_retired(from) : lock_export_.on_query(from, one);
                },
                [&](const lock_answer_ptr& one) { on_locks(from, one); },
+               [&](const ids_query& one) { id_handover_.on_query(from, one); },
+               [&](const ids_page& one) { id_handover_.on_page(from, one); },
                [&](const membership::signed_vote_ptr& one) { voting_.on_vote(from, one); },
                [&](const membership::consent_request& one) { consents_.on_request(from, one); },
                [&](const membership::consent_answer& one) { consents_.on_answer(from, one); },
@@ -150,6 +152,7 @@ void replica::tell_readers(const packet& what) {
 void replica::on_connected(const peer_id& peer) {
   presence_.on_connected(peer);
   last_slot_.ask(peer);
+  id_handover_.on_connected(peer);
   voting_.on_connected(peer);
   approvals_.on_connected(peer);
   accusations_.on_connected(peer);
@@ -242,6 +245,7 @@ void replica::on_group_changed() {
 
 void replica::flush() {
   do {
+    id_handover_.on_progress();
     operations_.flush();
     journal_.flush();
   } while (out_.flush());
@@ -251,6 +255,14 @@ void replica::flush() {
 
 void replica::execute(request_id id, std::vector<command> commands, answer_when when) {
   operations_.submit(id, std::move(commands), when);
+}
+
+void replica::give_up_ids(request_id id) {
+  if (operations_.refuses_ids()) {
+    out_.log(warn, "[BRB] this node gives up the ids that it lacks, so a repeat of such an id happens again");
+    journal_.write(memory_.ids.promise_to_give_up(options_.wall_ms()));
+  }
+  answer_when_stored(id);
 }
 
 void replica::change_members(request_id id, const membership::reconfig& change, bool forced, bool keeps_quorum) {
@@ -264,16 +276,18 @@ void replica::change_members(request_id id, const membership::reconfig& change, 
   };
   presence_.refresh();
   if (!forced && keeps_quorum && view_.is_member(self_) &&
-      agreement::vote_warning(view_.voters(), presence_.reachable(), change))
+      agreement::vote_warning(view_, presence_.reachable(), change))
     return done(membership::membership_errc::quorum_at_risk);
   forced ? done(voting_.force(change)) : ask_for(change, !keeps_quorum, done);
 }
 
 void replica::ask_for(const membership::reconfig& change, bool is_confirmed,
                       const membership::completion& done) {
-  if (view_.needs_approval && is_confirmed)
+  if (!view_.needs_approval)
+    return is_confirmed ? voting_.propose_confirmed(change, done) : voting_.propose(change, done);
+  if (is_confirmed)
     approvals_.confirm(change);
-  view_.needs_approval ? approvals_.approve(change, done) : voting_.propose(change, done);
+  approvals_.approve(change, done);
 }
 
 /// No other node knows of the command yet, so a crash before the sync would lose it.
@@ -306,6 +320,7 @@ void replica::retry() {
 
 membership::view_ptr replica::view() {
   presence_.refresh();
+  memory_.members.view.refuses_ids = operations_.refuses_ids();
   return std::make_shared<const membership::view>(view_);
 }
 

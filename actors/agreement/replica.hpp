@@ -5,6 +5,7 @@
 #pragma once
 
 #include "actors/agreement/broadcast/deliveries.hpp"
+#include "actors/agreement/broadcast/id_handover.hpp"
 #include "actors/agreement/broadcast/operations.hpp"
 #include "actors/agreement/broadcast/settlement.hpp"
 #include "actors/agreement/checkpoint/checkpoints.hpp"
@@ -33,6 +34,8 @@ public:
   // ---- from the user. If there is an id, an `answer` with it follows.
   void execute(request_id id, std::vector<command> commands, answer_when when);
   expected<operation_status, brb_errc> status_of(std::string id) { return operations_.status_of(std::move(id)); }
+  /// Lets this node take new ids although it lacks earlier ones.
+  void give_up_ids(request_id id);
   /// `forced`: trust or untrust. Otherwise join or leave, which `keeps_quorum` refuses if the group could then
   /// decide nothing.
   void change_members(request_id id, const membership::reconfig& change, bool forced, bool keeps_quorum = false);
@@ -83,13 +86,14 @@ private:
   locks locks_{*this, ledger_, lock_import_};
   lock_export lock_export_{*this, lock_import_, locks_};
   settlement settlement_{*this, lock_import_, locks_};
+  id_handover id_handover_{*this};
   deliveries deliveries_{*this, ledger_, locks_, fragments_};
   anti_entropy anti_entropy_{*this};
   page_server page_server_{*this};
   totality totality_{*this};
   checkpoints checkpoints_{*this};
   state_transfer state_transfer_{*this};
-  std::set<request_id> storing_; ///< commands that change the members, and wait for the disk
+  std::set<request_id> storing_; ///< commands that wait for the disk
 };
 
 } // namespace troupe::brb

@@ -47,6 +47,7 @@ private:
 
   void feed(const outbox::task& input, const peer_id& from = {});
   request_id open(std::shared_ptr<sure_answer<executed>> done, std::size_t commands);
+  caf::typed_response_promise<executed> answer_later(const std::function<void(request_id)>& start);
   void receive(const peer::received& origin, const frame& incoming);
   void expire_requests();
   bool try_answer(follower& waiting);
@@ -54,7 +55,7 @@ private:
   void answer_followers();
   void flush();
   void serve(effect& next);
-  value_read read(const command& question);
+  value_read read(const read_value& asked);
 
   using outbox_shell::carry_out;
   void carry_out(persist& order);
@@ -145,6 +146,14 @@ request_id replica_shell::open(std::shared_ptr<sure_answer<executed>> done, std:
   return last_request_;
 }
 
+caf::typed_response_promise<executed> replica_shell::answer_later(const std::function<void(request_id)>& start) {
+  auto promised = self_->make_response_promise<executed>();
+  const auto deliver = [promised](executed result) mutable { promised.deliver(std::move(result)); };
+  const auto done = std::make_shared<sure_answer<executed>>(deliver, executed{{replica_restarted}});
+  feed([&] { start(open(done, 1)); });
+  return promised;
+}
+
 void replica_shell::expire_requests() {
   for (; !requests_.empty(); requests_.erase(requests_.begin())) {
     const auto& oldest = requests_.begin()->second;
@@ -212,7 +221,7 @@ void replica_shell::carry_out(save_checkpoint& order) {
   auto records = records_of(order.what);
   std::ranges::move(order.ids.changes, std::back_inserter(records));
   send(self_, links_.store,
-       store::supersede_order{order.id, persist_taker{self_}, std::move(records), still_binding(covered, order.ids.up_to),
+       store::supersede_order{order.id, persist_taker{self_}, std::move(records), still_binding(covered, order.ids.up_to, order.ids.keeps_inherited),
                               encode(promise{covered_promise{covered}})});
 }
 
@@ -245,9 +254,9 @@ void replica_shell::receive(const peer::received& origin, const frame& incoming)
     out_.refuse(origin.from, decoded.error());
 }
 
-value_read replica_shell::read(const command& question) {
+value_read replica_shell::read(const read_value& asked) {
   out_.set_time(context_.clock->now());
-  if (!replica_->is_following())
+  if (!asked.may_be_old && !replica_->is_following())
     return {
       unexpected(fmt::format("{} (this node is no member, and gets nothing from the group: it needs "
                              "today's file of the group, and a member that lists it in agreement.readers)",
@@ -256,7 +265,7 @@ value_read replica_shell::read(const command& question) {
   if (memory_.lost)
     return {unexpected(std::string{name(brb_errc::checkpoint_damaged)}), {}};
   const auto* set = dynamic_cast<const orswot::replica*>(memory_.value.get());
-  return {memory_.value->answer(question), set ? set->values() : std::set<std::uint64_t>{}};
+  return {memory_.value->answer(asked.question), set ? set->values() : std::set<std::uint64_t>{}};
 }
 
 replica_inside::behavior_type replica_shell::behaviour() {
@@ -290,12 +299,9 @@ replica_inside::behavior_type replica_shell::behaviour() {
     [this](const peer::joined& event) { feed([&] { replica_->on_connected(event.peer); }); },
     [this](const peer::left& event) { feed([&] { replica_->on_disconnected(event.peer); }); },
     [this](const change_members& wanted) {
-      auto promised = self_->make_response_promise<executed>();
-      const auto deliver = [promised](executed result) mutable { promised.deliver(std::move(result)); };
-      const auto done = std::make_shared<sure_answer<executed>>(deliver, executed{{replica_restarted}});
-      feed([&] { replica_->change_members(open(done, 1), wanted.what, wanted.forced, wanted.keeps_quorum); });
-      return promised;
+      return answer_later([&](request_id id) { replica_->change_members(id, wanted.what, wanted.forced, wanted.keeps_quorum); });
     },
+    [this](give_up_ids) { return answer_later([&](request_id id) { replica_->give_up_ids(id); }); },
     [this](const catch_up_from& wanted) {
       std::optional<brb_errc> wrong;
       feed([&] { wrong = replica_->catch_up(wanted.peer); });
@@ -310,7 +316,7 @@ replica_inside::behavior_type replica_shell::behaviour() {
       feed([&] { told.status = replica_->status_of(std::move(asked.id)); });
       return told;
     },
-    [this](const read_value& asked) { return read(asked.question); },
+    [this](const read_value& asked) { return read(asked); },
     [this](get_operations& asked) {
       const auto promised = self_->make_response_promise<operations_told>();
       feed([&] {

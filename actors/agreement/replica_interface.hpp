@@ -56,6 +56,8 @@ struct get_operation {
 struct operation_told {
   expected<operation_status, brb_errc> status;
 };
+/// Request: take new ids although earlier ones are missing.
+struct give_up_ids {};
 /// Request: the delivered operations after a position.
 struct get_operations {
   std::string position;
@@ -84,7 +86,8 @@ struct retry_all {};
 
 /// Request: ask the data type. Without a question, it returns the whole value.
 struct read_value {
-  command question;
+  command question = {};
+  bool may_be_old = false; ///< A node that does not follow the group then answers, too.
 };
 struct value_read {
   expected<std::string, std::string> text; ///< one line, such as "{1, 3}"; the error is a name
@@ -107,7 +110,7 @@ using replica_handle =
          answers<executed, change_members>, answers<executed, catch_up_from>, answers<executed, retry_all>,
          answers<value_read, read_value>, answers<view_message, get_view>, answers<dump_text, get_dump>,
          answers<operation_told, get_operation>, answers<operations_told, get_operations>,
-         answers<value_saved, save_value>>;
+         answers<value_saved, save_value>, answers<executed, give_up_ids>>;
 
 struct replica_links {
   peer::peers_handle peers;

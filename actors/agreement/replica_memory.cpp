@@ -51,6 +51,7 @@ struct recall {
     memory.own_approvals = approved.what.all;
   }
   void operator()(const named_promise& named) const { memory.ids.remember(named); }
+  void operator()(const inherited_promise& part) const { memory.ids.remember(part); }
   void operator()(const retired_promise&) const { memory.members.view.has_lost_promises = true; }
   void operator()(const covered_promise&) const {} // only matters if the checkpoint is lost: recovery.cpp
 };

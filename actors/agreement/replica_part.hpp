@@ -32,6 +32,13 @@ protected:
     return view_.predecessors.contains(self_) && !memory_.has_settled && memory_.of(self_).last_locked() == 0;
   }
 
+  /// Whether an id that this node does not know may belong to an earlier operation of this member. Such an
+  /// operation is from a damaged record store, from an old key, or from the group that this one continues.
+  bool lacks_ids() const { return memory_.ids.has_gap() || (is_heir() && !memory_.ids.has_all_inherited()); }
+  bool is_heir() const {
+    return view_.predecessors.contains(self_) || (view_.has_first_value && view_.founders.contains(self_));
+  }
+
   /// The last generation whose votes and data the peer may fetch. A former member gets nothing that has
   /// happened since it left.
   std::optional<generation> readable_until(const peer_id& who) const {

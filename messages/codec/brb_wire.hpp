@@ -51,5 +51,9 @@ template <>
 struct frame_type<wire::BrbLocks> : std::integral_constant<std::uint16_t, 0x030e> {};
 template <>
 struct frame_type<wire::BrbFragment> : std::integral_constant<std::uint16_t, 0x030c> {};
+template <>
+struct frame_type<wire::BrbIdsQuery> : std::integral_constant<std::uint16_t, 0x030f> {};
+template <>
+struct frame_type<wire::BrbIds> : std::integral_constant<std::uint16_t, 0x0310> {};
 
 } // namespace troupe

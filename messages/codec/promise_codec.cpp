@@ -16,8 +16,8 @@ constexpr std::size_t covered_entry = 32 + 8;   ///< key, sequence (little endia
 constexpr std::uint8_t lock_promise_kind = 4;
 constexpr std::uint8_t covered_promise_kind = 9;
 constexpr std::uint8_t named_promise_kind = 11;
-constexpr std::size_t named_head = 8 + 8 + 8; ///< sequence, previous, time (little endian)
-constexpr std::size_t named_entry = sizeof(id_hash) + sizeof(command_hash);
+constexpr std::uint8_t inherited_promise_kind = 13;
+constexpr std::size_t named_head = 8 + 8 + 8; ///< three numbers before the ids (little endian)
 
 void put(bytes& out, std::uint64_t value) {
   for (unsigned shift = 0; shift < 64; shift += 8)
@@ -87,27 +87,29 @@ expected<promise, errc> read_covered(byte_view body) {
   return result;
 }
 
-bytes named(const named_promise& what) {
+/// The body of a named_promise or an inherited_promise.
+bytes named(const auto& what) {
+  const auto& [first, second, third, ids] = what;
   bytes body;
-  for (const auto number : {what.sequence, what.previous, what.delivered_ms})
+  for (const auto number : {first, std::uint64_t{second}, third})
     put(body, number);
-  for (const auto& [id, command] : what.all) {
-    body.insert(body.end(), id.begin(), id.end());
-    body.insert(body.end(), command.begin(), command.end());
-  }
+  append_ids(body, ids);
   return body;
 }
 
+template <class Promise>
 expected<promise, errc> read_named(byte_view body) {
-  if (body.size() < named_head || (body.size() - named_head) % named_entry != 0)
+  if (body.size() < named_head)
     return unexpected(errc::malformed);
-  named_promise result{get(body), get(body.subspan(8)), get(body.subspan(16))};
-  for (body = body.subspan(named_head); !body.empty(); body = body.subspan(named_entry)) {
-    auto& [id, command] = result.all.emplace_back();
-    std::copy_n(body.begin(), id.size(), id.begin());
-    std::copy_n(body.subspan(id.size()).begin(), command.size(), command.begin());
-  }
-  return result;
+  return read_ids(body.subspan(named_head)).map([&](std::vector<named_operation> all) -> promise {
+    Promise result;
+    auto& [first, second, third, ids] = result;
+    first = get(body);
+    second = static_cast<decltype(second)>(get(body.subspan(8)));
+    third = get(body.subspan(16));
+    ids = std::move(all);
+    return result;
+  });
 }
 
 /// Returns the table in `body` if it is valid. `body` must be 8-aligned.
@@ -185,6 +187,9 @@ struct encoder {
   }
   bytes operator()(const named_promise& what) const { return seal_promise(named_promise_kind, named(what)); }
   bytes operator()(const retired_promise&) const { return seal_promise(12, {}); }
+  bytes operator()(const inherited_promise& what) const {
+    return seal_promise(inherited_promise_kind, named(what));
+  }
 };
 
 slot_name slot_of(const wire::OperationHeader& header) {
@@ -221,6 +226,11 @@ std::optional<std::uint64_t> slot_named_by(byte_view record) {
   return get(record.subspan(promise_head_size));
 }
 
+bool has_inherited_ids(byte_view record) {
+  return kind_of(record) == inherited_promise_kind && record.size() > promise_head_size + named_head &&
+         readable(record);
+}
+
 bytes encode(const promise& what) {
   return std::visit(encoder{}, what);
 }
@@ -251,9 +261,11 @@ expected<promise, errc> decode_promise(byte_view record, std::string_view networ
   case 10:
     return read_frame<wire::OpenApprovals, approved_promise>(body);
   case named_promise_kind:
-    return read_named(body);
+    return read_named<named_promise>(body);
   case 12:
     return promise{retired_promise{}};
+  case inherited_promise_kind:
+    return read_named<inherited_promise>(body);
   default:
     return unexpected(errc::bad_record);
   }

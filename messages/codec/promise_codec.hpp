@@ -4,6 +4,7 @@
 // checksums, syncing) is in actors/store.
 #pragma once
 
+#include "messages/codec/ids_codec.hpp"
 #include "messages/codec/lock_codec.hpp"
 
 #include <optional>
@@ -60,12 +61,6 @@ struct approved_promise {
   membership::open_approvals what;
 };
 
-using id_hash = std::array<std::uint8_t, 16>;
-using command_hash = std::array<std::uint8_t, 8>;
-struct named_operation {
-  id_hash id;
-  command_hash command;
-};
 /// The ids of the operations in one of our own slots. Stored before its lock; a later record for the slot
 /// replaces an earlier one.
 struct named_promise {
@@ -75,12 +70,20 @@ struct named_promise {
   std::vector<named_operation> all = {};
 };
 
+/// A part of the ids that this member had under its old key. The first record and the last one have no ids.
+struct inherited_promise {
+  std::uint64_t since_ms = 0; ///< when the time of all these ids began
+  bool is_last = false;       ///< This node has all of them, or its operator has given up the rest.
+  std::uint64_t given_up = 0; ///< The operator has also given up the lost ids of own slots before this one.
+  std::vector<named_operation> all = {};
+};
+
 /// This node has lost a promise that other members know. From this record on, the node signs nothing.
 struct retired_promise {};
 
 using promise = std::variant<forced_promise, own_vote_promise, decided_promise, lock_promise, delivered_promise,
                              equivocation_promise, imported_promise, answered_promise, covered_promise,
-                             approved_promise, named_promise, retired_promise>;
+                             approved_promise, named_promise, retired_promise, inherited_promise>;
 
 /// Effect: the promise is stored. The shell keeps it so that a restarted actor gets it back.
 struct remember {
@@ -97,6 +100,8 @@ std::optional<slot_name> slot_of(byte_view record);
 std::optional<brb::delivered_vector> covered_by(byte_view record);
 /// The sequence number of a named_promise. Nothing for other records.
 std::optional<std::uint64_t> slot_named_by(byte_view record);
+/// Whether the record is an inherited_promise that has ids.
+bool has_inherited_ids(byte_view record);
 
 bytes encode(const promise& what);
 expected<promise, agreement_codec_errc> decode_promise(byte_view record, std::string_view network);

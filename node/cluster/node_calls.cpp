@@ -35,7 +35,7 @@ std::string help(const std::vector<console_command>& commands) {
 }
 
 /// Runs a command of the console, which may name peers as the console's user does.
-void execute(node& on, const words& line, const call_answer& done) {
+void execute(node& on, words line, const call_answer& done) {
   const auto all = commands_of(on);
   if (line.size() == 1 && typed::lower_case(line.front()) == "help")
     return done(call_succeeded(help(all)));
@@ -43,13 +43,16 @@ void execute(node& on, const words& line, const call_answer& done) {
   if (!what)
     return done(call_failed(fmt::format("unknown command '{}': help lists them",
                                         repl::shown(line.empty() ? std::string{} : line.front()))));
+  const bool is_confirmed = what->run_confirmed && line.back() == "--force";
+  if (is_confirmed)
+    line.pop_back();
   const auto arguments = repl::arguments_of(*what, line);
   if (!arguments)
     return done(call_failed(arguments.error().text));
   if (const auto warning = repl::surplus_warning(*what, line))
     on.links().context.line(log_level::warn, *warning);
-  const auto run = [what = *what, done](const words& given) {
-    what.run(given, [done](const expected<std::string, explained>& told) {
+  const auto run = [action = is_confirmed ? what->run_confirmed : what->run, done](const words& given) {
+    action(given, [done](const expected<std::string, explained>& told) {
       done(told ? call_succeeded(*told) : call_failed(told.error().text, wire::ClusterFailure::command));
     });
   };
@@ -78,7 +81,7 @@ void carry_out(node& on, const flat<wire::ClusterCall>& what, const call_answer&
     if (const auto* given = command->words())
       for (const auto* each : *given)
         line.push_back(each->str());
-    return execute(on, line, done);
+    return execute(on, std::move(line), done);
   }
   if (const auto take = linked_catalog().take_cluster_call; take && take(on, *what, done))
     return;

@@ -89,6 +89,14 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       const auto what = brb::decode(table);
       require(what && brb::decode(*brb::encode(*what))->source == what->source);
     });
+    with<wire::BrbIdsQuery>(body, [](const auto& table) {
+      if (const auto what = brb::decode(table))
+        require(brb::decode(*brb::encode(*what))->after == what->after);
+    });
+    with<wire::BrbIds>(body, [](const auto& table) {
+      if (const auto what = brb::decode(table))
+        require(brb::decode(*brb::encode(*what))->all.size() == what->all.size());
+    });
     break;
   case 11:
     with<wire::BrbLocks>(body, [](const auto& table) {

@@ -286,6 +286,8 @@ int run_cluster_call(const cluster_options& options) {
   auto words = options.words;
   if (!options.operation_id.empty())
     words.push_back("--id=" + options.operation_id);
+  if (options.is_confirmed)
+    words.emplace_back("--force");
   const auto told = cluster_line{options}.call(
     [&](const cluster::client& to, const auto& done) { to.execute(options.name, words, done); });
   if (!told)

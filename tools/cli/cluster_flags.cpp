@@ -188,6 +188,7 @@ void add_cluster(CLI::App& app, std::function<int()>& chosen) {
     ->add_option("--id", call.second->operation_id, "the id of the operation, so that a repeat happens once")
     ->check([](const std::string& id) { return std::string{id.empty() ? "the id is empty" : ""}; })
     ->type_name("NAME");
+  call.first->add_flag("--force", call.second->is_confirmed, "join, leave or replace despite QuorumAtRisk");
 }
 
 } // namespace troupe::cli

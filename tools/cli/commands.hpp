@@ -131,6 +131,7 @@ struct cluster_options {
   std::string kinds;   ///< "bench", or "lab+" and a number of upgrades, for the workers of these commands
   std::vector<std::string> words;
   std::string operation_id;
+  bool is_confirmed = false; ///< The change may cost the group its quorum.
   bool beating = false; ///< the process that runs the nodes, below the one that keeps it alive
   bool json = false;
   std::string announce = {};

@@ -39,7 +39,7 @@ enum class brb_errc : std::uint8_t {
   promises_lost = 31,            ///< this node has lost its data, and signs nothing more
   id_reused = 32,                ///< the id belongs to another command
   too_many_ids = 33,
-  ids_lost = 34,      ///< the record store has lost ids, so this one may be a repeat
+  ids_lost = 34,      ///< this node lacks earlier ids, so this one may be a repeat
   key_replaced = 35,  ///< the group replaces this node's key, or has done so
   bad_position = 36,  ///< not a position among the delivered operations of this group
   not_following = 37, ///< this node is no member, and gets nothing from the group

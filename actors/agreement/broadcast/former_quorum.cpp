@@ -13,6 +13,29 @@ bool still_counts(const std::vector<signature_check>& signers, const std::set<pe
   return former.size() >= members.size() || std::cmp_greater_equal(staying, witnesses(members.size()));
 }
 
+bool would_outgrow_proofs(const replica_memory& memory, const peer_id& newcomer) {
+  const auto& now = memory.members.view;
+  auto then = now.voters();
+  if (!then.insert(newcomer).second)
+    return false;
+  std::set<std::size_t> signer_counts;
+  if (const auto& base = memory.checkpoint.proof; base && base->what.gen == now.gen)
+    signer_counts.insert(base->seals.size());
+  for (const auto& [id, source] : memory.sources)
+    for (const auto& proof : source.certificates)
+      if (proof->gen == now.gen)
+        signer_counts.insert(proof->seals.size());
+  // A proof does not name its signers, so each set of members with a quorum of that size may have made it.
+  auto candidates = membership::former_members(now, now.gen);
+  candidates.push_back(now.voters());
+  return std::ranges::any_of(candidates, [&](const std::set<peer_id>& former) {
+    const auto gone = static_cast<std::size_t>(
+      std::ranges::count_if(former, [&](const peer_id& one) { return !then.contains(one); }));
+    return signer_counts.contains(quorum(former.size())) && former.size() < then.size() &&
+           quorum(former.size()) < witnesses(then.size()) + gone;
+  });
+}
+
 void verify_any(outbox& out, signature_lists lists, std::function<void(bool valid)> then) {
   if (lists.empty())
     return then(false);

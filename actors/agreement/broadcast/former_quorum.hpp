@@ -6,6 +6,7 @@
 #include "actors/agreement/broadcast/certificate_check.hpp"
 #include "actors/agreement/group/repairs.hpp"
 #include "actors/agreement/outbox.hpp"
+#include "actors/agreement/replica_memory.hpp"
 
 namespace troupe::brb {
 
@@ -14,6 +15,10 @@ using signature_lists = std::vector<std::vector<signature_check>>;
 /// Whether these signers, a quorum of `former`, still count now that the generation has `members`.
 bool still_counts(const std::vector<signature_check>& signers, const std::set<peer_id>& former,
                   const std::set<peer_id>& members);
+
+/// Whether a proof of the present generation might no longer count after `trust` for the newcomer. That node
+/// could then never catch up.
+bool would_outgrow_proofs(const replica_memory& memory, const peer_id& newcomer);
 
 /// The signatures to verify for each set of members that `gen` may have had before its repairs. Only a member
 /// may show such a proof, or the nodes that `untrust` has removed could make their own.

@@ -70,10 +70,21 @@ void operation_ids::remember(const named_promise& what) {
   auto& known = slots_[what.sequence];
   if (known.is_stored)
     return;
-  unlist(std::exchange(known.ids, what));
+  unlist(std::exchange(known.ids, what).all, what.sequence);
   for (const auto& [id, command] : what.all)
     if (auto& listed = *index_.try_emplace(id).first; listed.sequence <= what.sequence)
       listed = {what.sequence, command};
+}
+
+void operation_ids::remember(const inherited_promise& what) {
+  inherited_since_ = what.since_ms;
+  has_all_inherited_ = has_all_inherited_ || what.is_last;
+  given_up_ = std::max(given_up_, what.given_up);
+  for (const auto& one : what.all)
+    if (one.id > last_inherited()) {
+      inherited_.push_back(one);
+      index_.try_emplace(one.id, entry{0, one.command});
+    }
 }
 
 void operation_ids::look_for_gaps() {
@@ -97,6 +108,17 @@ std::vector<std::uint64_t> operation_ids::slots_after(std::uint64_t sequence) co
   return found;
 }
 
+std::vector<named_operation> operation_ids::sorted_up_to(std::uint64_t sequence) const {
+  auto all = inherited_;
+  for (auto at = slots_.begin(); at != slots_.upper_bound(sequence); ++at)
+    all.append_range(at->second.ids.all);
+  // An id that has come twice keeps its later command.
+  std::ranges::reverse(all);
+  std::ranges::stable_sort(all, {}, &named_operation::id);
+  all.erase(std::ranges::unique(all, {}, &named_operation::id).begin(), all.end());
+  return all;
+}
+
 // ---- expiring
 
 void operation_ids::on_delivered(std::uint64_t sequence, std::uint64_t now_ms) {
@@ -107,19 +129,23 @@ void operation_ids::on_delivered(std::uint64_t sequence, std::uint64_t now_ms) {
 }
 
 void operation_ids::expire(std::uint64_t delivered_before_ms) {
+  if (inherited_since_ && *inherited_since_ < delivered_before_ms) {
+    unlist(std::exchange(inherited_, {}), 0);
+    has_all_inherited_ = true;
+  }
   for (; !slots_.empty(); slots_.erase(slots_.begin())) {
     const auto& oldest = slots_.begin()->second.ids;
     if (oldest.sequence > delivered_up_to_ || oldest.delivered_ms >= delivered_before_ms)
       return;
-    unlist(oldest);
+    unlist(oldest.all, oldest.sequence);
     to_erase_.push_back(expired_up_to_ = oldest.sequence);
   }
 }
 
 // After its expiry, an id may have come again in a later slot.
-void operation_ids::unlist(const named_promise& ids) {
-  for (const auto& one : ids.all)
-    if (const auto* listed = find(one.id); listed != nullptr && listed->sequence == ids.sequence)
+void operation_ids::unlist(std::span<const named_operation> ids, std::uint64_t sequence) {
+  for (const auto& one : ids)
+    if (const auto* listed = find(one.id); listed != nullptr && listed->sequence == sequence)
       index_.erase(one.id);
 }
 
@@ -127,6 +153,7 @@ void operation_ids::unlist(const named_promise& ids) {
 
 operation_ids::saving operation_ids::to_save() const {
   saving made{.changes = {}, .up_to = std::max(saved_up_to_, expired_up_to_)};
+  made.keeps_inherited = !has_all_inherited_ || !inherited_.empty();
   for (const auto sequence : to_erase_ | std::views::take(erased_slots_max))
     made.changes.push_back({key_of_slot(made.erased_up_to = sequence), std::nullopt});
   if (!to_erase_.empty())

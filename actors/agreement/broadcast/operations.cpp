@@ -41,7 +41,7 @@ void operations::submit(request_id id, std::vector<command> commands, answer_whe
 void operations::enqueue(command_ref one) {
   if (one.name && join_first(one))
     return;
-  if (one.name && (memory_.ids.has_gap() || may_lack_slots()))
+  if (one.name && (lacks_ids() || may_lack_slots()))
     return finish(one, name(brb_errc::ids_lost));
   if (one.name && memory_.ids.size() + queued_ids_.size() >= options_.ids_max)
     return finish(one, name(brb_errc::too_many_ids));
@@ -91,12 +91,17 @@ expected<operation_status, brb_errc> operations::status_of(std::string id) {
                                                             : suspended;
   if (queued_ids_.contains(hash))
     return waiting;
-  if (memory_.ids.has_gap() || view_.has_lost_promises)
+  if (lacks_ids() || view_.has_lost_promises)
     return unexpected(view_.has_lost_promises ? brb_errc::promises_lost : brb_errc::ids_lost);
   // After a restore from a backup, the operation may be one that the log lacks.
   if (view_.is_member(self_))
     return knows_last_slot() ? unknown : waiting;
   return may_lack_slots() ? suspended : unknown;
+}
+
+bool operations::refuses_ids() {
+  expire_ids();
+  return lacks_ids();
 }
 
 void operations::on_vector(const peer_id& from, const delivered_vector& vector) {

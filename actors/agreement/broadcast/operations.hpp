@@ -35,6 +35,8 @@ public:
   /// the result of the first one.
   void submit(request_id id, std::vector<command> commands, answer_when when);
   expected<operation_status, brb_errc> status_of(std::string id);
+  /// Whether this node refuses new ids, as it lacks earlier ones.
+  bool refuses_ids();
   /// Starts the batches that are due. Call it after a batch of inputs.
   void flush();
 

@@ -68,8 +68,10 @@ expected<stable_checkpoint, explained> read_checkpoint(store::record_store& from
   return stable_checkpoint{*proof, std::make_shared<const bytes>(std::move(state))};
 }
 
-std::function<bool(byte_view)> still_binding(delivered_vector covered, std::uint64_t ids_from) {
-  return [covered = std::move(covered), ids_from](byte_view record) {
+std::function<bool(byte_view)> still_binding(delivered_vector covered, std::uint64_t ids_from, bool keeps_inherited) {
+  return [covered = std::move(covered), ids_from, keeps_inherited](byte_view record) {
+    if (has_inherited_ids(record))
+      return keeps_inherited;
     if (const auto named = slot_named_by(record))
       return *named >= ids_from;
     if (const auto before = covered_by(record))

@@ -27,7 +27,7 @@ std::vector<approval> approvals::own_open() const {
 
 void approvals::approve_if_listed(const reconfig& change) {
   if (approving_in_advance_.contains(change) || !options_.approved_in_advance.contains(change) ||
-      agreement::vote_warning(view_.voters(), reachable_, change))
+      agreement::vote_warning(view_, reachable_, change))
     return;
   // An entry of a list counts once. Otherwise, one that the operator has forgotten would let a faulty member
   // undo what the group has decided since.
@@ -183,7 +183,7 @@ void approvals::advance() {
     if (approvals_missing(change, view_) > 0)
       approve_if_listed(change);
     // Another change may have come first, so what was harmless at its approval may now cost the quorum.
-    else if (confirmed_.contains(change) || !agreement::vote_warning(view_.voters(), reachable_, change))
+    else if (confirmed_.contains(change) || !agreement::vote_warning(view_, reachable_, change))
       voting_.propose(change, [](auto) {});
 }
 

@@ -51,6 +51,8 @@ std::string_view name(membership_errc code) {
     return "KeyReplaced";
   case membership_errc::open_group:
     return "OpenGroup";
+  case membership_errc::too_late_to_trust:
+    return "TooLateToTrust";
   }
   return "Unknown";
 }

@@ -2,6 +2,7 @@
 #include "actors/agreement/group/merging.hpp"
 
 #include "actors/agreement/group/quorum.hpp"
+#include "actors/agreement/group/quorum_warning.hpp"
 
 namespace troupe::membership {
 
@@ -15,6 +16,7 @@ std::vector<peer_id> merging::add(const peer_id& from, const signed_vote_ptr& vo
 
 void merging::reset() {
   box_ = {};
+  accepts_risk_ = false;
   votes_at_resend_.clear();
   renewed_.clear();
 }
@@ -65,9 +67,19 @@ election::next_vote merging::on_split() {
   return std::nullopt;
 }
 
+/// Changes that were each harmless may together cost the quorum. They then wait for the missing members, or
+/// until one voter goes ahead.
+bool merging::is_held_back(const std::set<reconfig>& winner) const {
+  return winner.size() > 1 && !accepts_risk_ &&
+         std::ranges::none_of(votes(), [](const auto& one) { return is_binding(*one.second); }) &&
+         agreement::vote_warning(view_.voters(), view_.reachable, winner);
+}
+
 election::next_vote merging::on_super_majority() {
   out_.log(info, "[MBR] Detected super majority");
   const auto winner = count(votes()).winner;
+  if (is_held_back(winner))
+    return std::nullopt;
   if (const auto own = box_.vote_of(self_)) {
     const auto& ours = own->changes;
     if (!std::ranges::includes(winner, ours) ||

@@ -17,6 +17,7 @@ public:
   void reset() override;
   const votes_by_voter& votes() const override { return box_.votes(); }
   const std::map<peer_id, fault>& faults() const override { return box_.faults(); }
+  void accept_risk() override { accepts_risk_ = true; }
   bool may_propose(const reconfig& change) const override;
   next_vote respond_to(const signed_vote& latest) override;
   next_vote on_resend(duration pause) override;
@@ -24,10 +25,12 @@ public:
 private:
   next_vote on_split();
   next_vote on_super_majority();
+  bool is_held_back(const std::set<reconfig>& winner) const;
   next_vote cast(ballot_kind ballot, const std::vector<signed_vote_ptr>& nested);
   electorate voters() const { return box_.electorate_of(view_.voters()); }
 
   ballot_box box_;
+  bool accepts_risk_ = false;
   votes_by_voter votes_at_resend_;
   std::set<peer_id>
     renewed_; ///< other voters that are not bound, and have sent their votes since the last resend

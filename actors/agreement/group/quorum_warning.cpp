@@ -22,6 +22,29 @@ std::string shortage(const std::set<peer_id>& voters, const std::set<peer_id>& r
                      voters.size(), count_of(voters, reachable), brb::quorum(voters.size()));
 }
 
+/// An open group merges all changes that are under vote.
+std::set<membership::reconfig> merging_changes(const membership::view& now) {
+  std::set<membership::reconfig> all;
+  if (!now.needs_approval)
+    for (const auto& vote : now.in_progress)
+      all.insert_range(vote->changes);
+  return all;
+}
+
+std::optional<std::string> member_line(const membership::view& now, const std::set<peer_id>& reachable) {
+  if (!has_quorum(now.voters(), reachable))
+    return absence_line(now.voters(), reachable);
+  if (now.refuses_ids)
+    return "not healthy: this node lacks the ids of earlier operations, so it refuses new ones. If its key has "
+           "replaced another, connect the old node. Otherwise type forget_ids as soon as no client repeats "
+           "such an operation";
+  if (const auto changes = merging_changes(now); changes.size() > 1)
+    if (const auto why = vote_warning(now.voters(), reachable, changes))
+      return fmt::format("{} changes wait, as together they are a risk: {}. To go on all the same, confirm one "
+                         "of them", changes.size(), *why);
+  return absence_line(now.voters(), reachable);
+}
+
 } // namespace
 
 bool has_quorum(const std::set<peer_id>& voters, const std::set<peer_id>& reachable) {
@@ -41,19 +64,31 @@ std::optional<std::string> quorum_warning(const std::set<peer_id>& voters, const
 }
 
 std::optional<std::string> vote_warning(const std::set<peer_id>& voters, const std::set<peer_id>& reachable,
-                                        const membership::reconfig& change) {
-  const auto& who = change.who;
-  const bool comes = change.kind == membership::change_kind::join;
-  if (!comes && voters == std::set{who})
-    return "it is the last member, so the group would end, and nobody could join it again";
+                                        const std::set<membership::reconfig>& changes) {
   auto then = voters;
-  then.erase(change.replaces);
   auto reached = reachable;
-  reached.insert(who); // A join fails anyway unless the newcomer consents.
-  const bool changes = comes ? then.insert(who).second : then.erase(who) > 0;
-  if (voters.empty() || !changes || has_quorum(then, reached))
+  for (const auto& change : changes) {
+    const bool comes = change.kind == membership::change_kind::join;
+    then.erase(comes ? change.replaces : change.who);
+    if (comes) {
+      then.insert(change.who);
+      reached.insert(change.who); // A join fails anyway unless the newcomer consents.
+    }
+  }
+  if (voters.empty() || then == voters)
     return std::nullopt;
-  return shortage(then, reached);
+  if (then.empty())
+    return "the last member would leave, so the group would end, and nobody could join it again";
+  return has_quorum(then, reached) ? std::nullopt : std::optional{shortage(then, reached)};
+}
+
+std::optional<std::string> vote_warning(const membership::view& now, const std::set<peer_id>& reachable,
+                                        const membership::reconfig& change) {
+  if (now.is_member(change.who) == (change.kind == membership::change_kind::join))
+    return std::nullopt;
+  auto changes = merging_changes(now);
+  changes.insert(change);
+  return vote_warning(now.voters(), reachable, changes);
 }
 
 std::optional<std::string> absence_line(const std::set<peer_id>& voters, const std::set<peer_id>& reachable) {
@@ -73,7 +108,7 @@ std::optional<std::string> standing_line(const membership::view& now, const peer
   if (now.has_lost_promises)
     return std::string{"not healthy: "} + lost_promises_text;
   if (now.is_member(self))
-    return absence_line(now.voters(), reachable);
+    return member_line(now, reachable);
   if (now.was_member(self))
     return now.is_replaced(self) ? "the key of this node has been replaced" : "this node has left its group";
   if (now.has_consented)

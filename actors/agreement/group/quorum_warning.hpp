@@ -20,15 +20,21 @@ inline constexpr const char* no_consent_text =
   " (the new node must be connected, and have the --type, --group-changes, founders and repairs of the file "
   "that the command group prints now)";
 
+inline constexpr const char* too_late_to_trust_text =
+  " (a node that comes later could not verify what the smaller group has signed: use join)";
+
 bool has_quorum(const std::set<peer_id>& voters, const std::set<peer_id>& reachable);
 /// Returns a warning if the `reachable` voters are a quorum now, but would not be after `who` becomes a
 /// voter or stops being one.
 std::optional<std::string> quorum_warning(const std::set<peer_id>& voters, const std::set<peer_id>& reachable,
                                           const peer_id& who, bool comes);
 /// A join or a leave cannot be undone without a quorum. So it gets a warning whenever the new quorum is not
-/// reachable, and so does the leave of the last member.
-std::optional<std::string> vote_warning(const std::set<peer_id>& voters, const std::set<peer_id>& reachable,
+/// reachable, and so does the leave of the last member. In an open group, the changes under vote count, too.
+std::optional<std::string> vote_warning(const membership::view& now, const std::set<peer_id>& reachable,
                                         const membership::reconfig& change);
+/// The same warning for several changes that one vote makes together.
+std::optional<std::string> vote_warning(const std::set<peer_id>& voters, const std::set<peer_id>& reachable,
+                                        const std::set<membership::reconfig>& changes);
 /// Names the voters that are not reachable, if there are any. The line begins with "not healthy" if the others
 /// are no quorum.
 std::optional<std::string> absence_line(const std::set<peer_id>& voters, const std::set<peer_id>& reachable);

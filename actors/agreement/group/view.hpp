@@ -41,6 +41,7 @@ struct view {
   repair_list repairs = {};   ///< A joiner also knows those of generations that it has not reached yet.
   repair_commands repair_log = {}; ///< the commands that have made or undone a repair
   bool has_first_value = false;    ///< Keys that have never been members may own a part of that value.
+  bool refuses_ids = false; ///< This node lacks earlier ids (broadcast/id_handover.hpp).
   bool has_consented = false; ///< Since its start, this node has agreed to join.
   bool has_caught_up = false; ///< Since its start, this node has once had all that a peer had delivered.
   /// This node is no member, and gets nothing new from the members that it is connected to (presence.hpp).

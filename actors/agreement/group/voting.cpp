@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/agreement/group/voting.hpp"
 
+#include "actors/agreement/broadcast/former_quorum.hpp"
 #include "actors/agreement/group/approval_rules.hpp"
 #include "actors/agreement/group/rounds.hpp"
 #include "actors/agreement/group/vote_rules.hpp"
@@ -68,6 +69,8 @@ std::optional<membership_errc> voting::force(const reconfig& change) {
     return membership_errc::not_an_actor;
   if (change.kind == change_kind::join && view_.is_replaced(change.who))
     return membership_errc::key_replaced;
+  if (change.kind == change_kind::join && brb::would_outgrow_proofs(memory_, change.who))
+    return membership_errc::too_late_to_trust;
   if (journal_.is_full() || !memory_.members.may_force(change))
     return membership_errc::overloaded;
   out_.log(info, "[BRB] {} is forcing {} to {}", short_name(self_), short_name(change.who),
@@ -110,6 +113,17 @@ void voting::propose(const reconfig& change, const completion& done) {
     return done(membership_errc::not_approved);
   cast(election_->propose(std::move(vote)));
   out_.verify({}, [done](bool) { done(std::nullopt); }); // runs after the signing, which writes the vote
+}
+
+void voting::propose_confirmed(const reconfig& change, const completion& done) {
+  const auto own = vote_of(self_);
+  const bool is_merged = own && own->ballot == ballot_kind::merge && own->changes.contains(change);
+  if (is_merged || !check_proposal(change))
+    election_->accept_risk();
+  if (!is_merged)
+    return propose(change, done);
+  respond_to(own);
+  out_.verify({}, [done](bool) { done(std::nullopt); });
 }
 
 // ---- votes of others

@@ -17,13 +17,15 @@ class voting : brb::replica_part {
 public:
   voting(const replica_part& shared, consents& joiners);
 
-  /// `trust` and `untrust`. Errors: not_an_actor, overloaded.
+  /// `trust` and `untrust`. Errors: not_an_actor, key_replaced, too_late_to_trust, overloaded.
   std::optional<membership_errc> force(const reconfig& change);
   /// Stores such a change of any generation, without checks.
   void write_forced(generation gen, const reconfig& change);
   /// `join` and `leave`. `done` is called when the journal has our vote, or with the reason why there is
   /// none. In rounds, success may also mean that the change waits for its turn.
   void propose(const reconfig& change, const completion& done);
+  /// The same, but the change may cost the quorum, also together with others.
+  void propose_confirmed(const reconfig& change, const completion& done);
 
   void on_vote(const peer_id& from, const signed_vote_ptr& vote);
   /// Sends our pending vote and the known faults again, to one member or to all.

@@ -49,6 +49,8 @@ void add_frames(service_tables& to) {
                                       kind<wire::BrbEvidence>("brb.evidence"),
                                       kind<wire::BrbLockQuery>("brb.lockq"),
                                       kind<wire::BrbLocks>("brb.locks"),
+                                      kind<wire::BrbIdsQuery>("brb.idsq"),
+                                      kind<wire::BrbIds>("brb.ids"),
                                       kind<wire::MembershipVote>("mbr.vote"),
                                       kind<wire::ConsentRequest>("mbr.consent?"),
                                       kind<wire::ConsentAnswer>("mbr.consent"),

@@ -112,7 +112,7 @@ public:
             at->hand_over([=, now = told.now] { fill(*found, *now, *nodes); });
           },
           [](const caf::error&) {});
-      request(self, to, answer_limit, brb::read_value{})
+      request(self, to, answer_limit, brb::read_value{.may_be_old = true})
         .then(
           [=](const brb::value_read& told) {
             at->hand_over([=, text = told.text ? *told.text : told.text.error()] { found->value = text; });

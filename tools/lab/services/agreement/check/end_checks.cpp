@@ -68,8 +68,7 @@ void validity_check::judge(const final_state& end, duration at) {
 void equal_states_check::judge(const final_state& end, duration at) {
   std::map<std::map<slot, digest>, std::pair<std::string, node_index>> values;
   for (const auto& [node, status] : end.status) {
-    // A former member refuses to tell a value that is old.
-    if (!status.value || status.value->starts_with("NotFollowing"))
+    if (!status.value)
       continue;
     const auto& [first, by] =
       values.try_emplace(end.memories.at(node).delivered, *status.value, node).first->second;

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "actors/agreement/broadcast/id_handover.hpp"
+
+namespace troupe::brb {
+namespace {
+
+constexpr duration ask_for_ids_every = std::chrono::seconds{1};
+
+} // namespace
+
+id_handover::id_handover(const replica_part& shared) : replica_part(shared), again_(out_, [this] { ask(); }) {}
+
+const peer_id* id_handover::awaited_key() const {
+  const auto old = view_.predecessors.find(self_);
+  return old != view_.predecessors.end() && memory_.ids.inherited_since() && !memory_.ids.has_all_inherited()
+           ? &old->second
+           : nullptr;
+}
+
+void id_handover::on_progress() {
+  if (memory_.ids.inherited_since() || !is_heir() || awaits_settlement() || memory_.lost)
+    return;
+  journal_.write(inherited_promise{.since_ms = options_.wall_ms()});
+  ask();
+}
+
+void id_handover::on_connected(const peer_id& peer) {
+  if (const auto* const old = awaited_key(); old != nullptr && *old == peer)
+    ask();
+}
+
+void id_handover::ask() {
+  const auto* const old = awaited_key();
+  if (old == nullptr)
+    return again_.stop();
+  // After a restart, this node may have to fetch the last slots of the old key again.
+  if (!awaits_settlement() && !memory_.lost)
+    out_.send(*old, ids_query{*view_.group, memory_.of(*old).delivered(), memory_.ids.last_inherited()});
+  again_.start(ask_for_ids_every);
+}
+
+void id_handover::on_page(const peer_id& from, const ids_page& what) {
+  const auto* const old = awaited_key();
+  if (old == nullptr || *old != from || what.after != memory_.ids.last_inherited() || journal_.is_full() ||
+      memory_.ids.size() + what.all.size() > options_.ids_max)
+    return;
+  journal_.write(inherited_promise{*memory_.ids.inherited_since(), what.all.empty(), 0, what.all});
+  journal_.when_synced([this, from, is_last = what.all.empty()] {
+    if (is_last)
+      out_.log(info, "[BRB] this node has the ids of its old key {}", short_name(from));
+    ask();
+  });
+}
+
+void id_handover::on_query(const peer_id& from, const ids_query& what) {
+  const auto heir = view_.predecessors.find(from);
+  if (!check_group(from, what.group) || heir == view_.predecessors.end() || heir->second != self_ ||
+      view_.has_lost_promises || lacks_ids() || memory_.of(self_).last_locked() < what.delivered)
+    return;
+  if (offered_.empty())
+    offered_ = memory_.ids.sorted_up_to(what.delivered);
+  const std::span rest{std::ranges::upper_bound(offered_, what.after, {}, &named_operation::id), offered_.end()};
+  const auto page = rest.first(std::min(rest.size(), page_ids_max));
+  out_.send(from, ids_page{what.after, {page.begin(), page.end()}});
+  if (page.empty())
+    offered_ = std::vector<named_operation>{};
+}
+
+} // namespace troupe::brb

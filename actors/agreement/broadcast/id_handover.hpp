@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Brings the ids of operations from an old key to the key that has replaced it, so that a repeat on the new
+// node joins the first operation. Both nodes run this machine. Pure; owned by the replica. See
+// docs/protocols/brb.md, "Ids".
+#pragma once
+
+#include "actors/agreement/replica_part.hpp"
+
+namespace troupe::brb {
+
+class id_handover : replica_part {
+public:
+  explicit id_handover(const replica_part& shared);
+
+  // ---- on the new node
+  /// Starts the time of the old ids as soon as the old key can have no further slot, and asks for them.
+  void on_progress();
+  void on_connected(const peer_id& peer);
+  void on_page(const peer_id& from, const ids_page& what);
+
+  // ---- on the old node
+  /// A node that may lack an id does not answer, as the new one would take its list for complete.
+  void on_query(const peer_id& from, const ids_query& what);
+
+private:
+  /// Null unless this node waits for that key's ids.
+  const peer_id* awaited_key() const;
+  void ask();
+
+  timer again_;
+  std::vector<named_operation> offered_; ///< ascending; empty outside of a handover
+};
+
+} // namespace troupe::brb
