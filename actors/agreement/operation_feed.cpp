@@ -18,8 +18,8 @@ namespace {
 constexpr std::size_t feed_operations_max = 512;
 constexpr std::size_t feed_bytes_max = 256U << 10U;
 
-/// The text is the start of the group's id, and then `_PEER.SLOTS.OPERATIONS.MARK` for each source. No URL, header
-/// or shell needs these characters quoted.
+/// The text is the start of the group's id, and then `_PEER.SLOTS.OPERATIONS.MARK` for each source. No URL,
+/// header or shell needs these characters quoted.
 class feed_position {
 public:
   struct place {
@@ -51,7 +51,8 @@ public:
     auto made = group_;
     for (const auto& [source, one] : places_)
       if (one.slots > 0 || one.operations > 0)
-        fmt::format_to(std::back_inserter(made), "_{}.{}.{}.{}", one.source, one.slots, one.operations, one.mark);
+        fmt::format_to(std::back_inserter(made), "_{}.{}.{}.{}", one.source, one.slots, one.operations,
+                       one.mark);
     return made;
   }
 
@@ -90,8 +91,8 @@ std::uint32_t mark_of(const certificate* slot) {
   return slot == nullptr ? 0 : unpacker{byte_view{slot->header.payload_digest}.first(4)}.u32();
 }
 
-/// Whether the reader has seen other operations than this node has. A group of one member uses its slots again
-/// after a restore, and the reader would skip them.
+/// Whether the reader has seen other operations than this node has. A group of one member uses its slots
+/// again after a restore, and the reader would skip them.
 bool is_of_other_history(feed_position& now, const replica_memory& memory, const peer_id& self) {
   const auto last_begun = [&](const peer_id& source) {
     return now.of(source).slots + (now.of(source).operations > 0 ? 1 : 0);
@@ -99,8 +100,10 @@ bool is_of_other_history(feed_position& now, const replica_memory& memory, const
   if (!self.empty() && last_begun(self) > memory.of(self).last_locked())
     return true;
   return std::ranges::any_of(memory.sources | std::views::keys, [&](const peer_id& source) {
-    const auto known = now.of(source).mark == 0 ? nullptr : next_certificate(memory, source, last_begun(source));
-    return known && known->header.sequence == last_begun(source) && mark_of(known.get()) != now.of(source).mark;
+    const auto known =
+      now.of(source).mark == 0 ? nullptr : next_certificate(memory, source, last_begun(source));
+    return known && known->header.sequence == last_begun(source) &&
+           mark_of(known.get()) != now.of(source).mark;
   });
 }
 

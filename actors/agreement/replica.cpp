@@ -152,7 +152,6 @@ void replica::tell_readers(const packet& what) {
 void replica::on_connected(const peer_id& peer) {
   presence_.on_connected(peer);
   last_slot_.ask(peer);
-  id_handover_.on_connected(peer);
   voting_.on_connected(peer);
   approvals_.on_connected(peer);
   accusations_.on_connected(peer);
@@ -235,6 +234,7 @@ void replica::on_group_changed() {
   lock_import_.on_members_changed();
   last_slot_.on_members_changed();
   settlement_.on_members_changed();
+  id_handover_.on_progress();
   for (const auto& source : memory_.all_sources()) {
     on_progress(source);
     deliveries_.on_progress(source);

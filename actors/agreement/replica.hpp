@@ -86,7 +86,7 @@ private:
   locks locks_{*this, ledger_, lock_import_};
   lock_export lock_export_{*this, lock_import_, locks_};
   settlement settlement_{*this, lock_import_, locks_};
-  id_handover id_handover_{*this};
+  id_handover id_handover_{*this, presence_.connected()};
   deliveries deliveries_{*this, ledger_, locks_, fragments_};
   anti_entropy anti_entropy_{*this};
   page_server page_server_{*this};

@@ -84,6 +84,7 @@ public:
   operation_ids ids;
   bool has_last_slot_quorum = false; ///< A quorum has told this node its last slot (sync/last_slot.hpp).
   bool has_settled = false;          ///< The key before ours has no open slot (broadcast/settlement.hpp).
+  bool awaits_ids = false; ///< The key before ours is about to tell its ids (broadcast/id_handover.hpp).
   operation_history history;
   stable_checkpoint checkpoint;
   /// While this is set, the node does not know all of its promises, and makes no new ones about slots.

@@ -7,11 +7,14 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <ranges>
 
 namespace troupe::cluster {
 namespace {
 
 constexpr timer_id settle_timer{1};
+constexpr timer_id groups_timer{2};
+constexpr std::chrono::seconds groups_known_after{3}; // a worker looks at the groups of its nodes each second
 constexpr std::size_t peers_told = 3; // enough for a node that starts to find all others
 
 } // namespace
@@ -34,8 +37,8 @@ void placement::start(time_point) {
   effects_.push(arm{settle_timer, is_.workers > 0 ? is_.settle_max : is_.settle});
 }
 
-void placement::expire(timer_id, time_point) {
-  settled_ = true;
+void placement::expire(timer_id timer, time_point) {
+  (timer == groups_timer ? knows_groups_ : settled_) = true;
   place_all();
 }
 
@@ -96,6 +99,10 @@ void placement::take_status(const std::string& worker, const node_status& status
   // The copies of workers that are away, or do not find this one's probe, are out of date from now on.
   if (status.state == node_state::running && place.now.state != node_state::running)
     record.holders.clear();
+  if (group != place.now.group || (status.state == node_state::running && place.now.state != status.state)) {
+    knows_groups_ = false;
+    effects_.push(arm{groups_timer, groups_known_after});
+  }
   place.now = status;
   place.now.group = group;
   if (status.failures >= failures_max)
@@ -261,8 +268,14 @@ void placement::place_all() {
     give_orders(name, false);
 }
 
-/// Moves at most one voter of each group, and only while all its other voters run.
+/// Moves at most one voter of each group, and only while all its other voters run. A node that is about
+/// to start may be a voter, too.
 void placement::spread_voters() {
+  const auto is_about_to_start = [](const known_node& one) {
+    return one.now.state == node_state::starting && one.now.why.empty() && !one.worker.empty();
+  };
+  if (!knows_groups_ || std::ranges::any_of(nodes_ | std::views::values, is_about_to_start))
+    return;
   std::map<std::string, std::vector<known_node*>> groups;
   for (auto& [name, place] : nodes_)
     if (!place.now.group.empty() && !place.is_removed)

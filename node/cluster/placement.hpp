@@ -187,6 +187,7 @@ private:
   options is_;
   roster saved_;
   bool settled_ = false;
+  bool knows_groups_ = true; ///< False for a while after a node has started or has named its group.
   std::map<std::string, known_node> nodes_;
   std::map<std::string, known_worker> workers_;
   effect_queue<effect> effects_;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The voting group of this node: its members, and the joins and leaves that wait for approval (docs/guides/replicated-data.md).
+// The voting group of this node: its members, and the joins and leaves that wait for approval (docs/guides/running-a-group.md).
 import {load, load_if_there, no_answer} from "./api.js";
 import {button, make, redraw, tile} from "./elements.js";
 import {refresh_now} from "./live.js";

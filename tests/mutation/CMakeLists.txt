@@ -55,6 +55,9 @@ troupe_mutation(approvals_not_counted SOURCE actors/agreement/group/approval_rul
 troupe_mutation(approval_used_twice SOURCE actors/agreement/group/approval_rules.cpp
   EXPRESSION "now.history.lower_bound(given.first)" BECOMES "now.history.end()"
   SCENARIO takeover CHECK no-takeover SEEDS 50)
+troupe_mutation(old_ids_forgotten SOURCE actors/agreement/broadcast/operations.cpp
+  EXPRESSION "(lacks_ids() || may_lack_slots())" BECOMES "may_lack_slots()"
+  UNIT_TEST "years: no honest*")
 troupe_mutation(repeated_id_is_new SOURCE actors/agreement/broadcast/operations.cpp
   EXPRESSION "known == nullptr && queued == nullptr" BECOMES "queued == nullptr"
   UNIT_TEST "years: no honest*")

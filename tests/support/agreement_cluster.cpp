@@ -132,6 +132,14 @@ void agreement_node::execute(command what, brb::answer_when when) {
   feed([&] { replica_->execute(for_execute, {what}, when); });
 }
 
+void agreement_node::forget_ids() {
+  feed([&] { replica_->give_up_ids(for_change); });
+}
+
+void agreement_node::connect(std::size_t other) {
+  feed([&] { replica_->on_connected(actor_number(other)); });
+}
+
 void agreement_node::disconnect(std::size_t other) {
   feed([&] { replica_->on_disconnected(actor_number(other)); });
 }

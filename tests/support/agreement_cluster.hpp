@@ -30,6 +30,8 @@ public:
   /// A join or leave as users ask for it, which fails if it would cost the quorum.
   std::string change_carefully(membership::change_kind kind, std::size_t other) { return change(kind, other, false, true); }
   auto status_of(std::string operation) { return replica_->status_of(std::move(operation)); }
+  void forget_ids();
+  void connect(std::size_t other);
   void disconnect(std::size_t other); ///< It only tells the replica. Packets still pass.
   void ask(std::size_t other); ///< anti-entropy
   void retry();

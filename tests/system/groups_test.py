@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""groups_test.py TROUPE CLASS: how operators change a voting group (docs/guides/replicated-data.md)."""
+"""groups_test.py TROUPE CLASS: how operators change a voting group (docs/guides/running-a-group.md)."""
 
 import http.client
 import json
@@ -130,11 +130,14 @@ class Years(GroupCase):
             old, *others = members
             new = self.start_with(others[0].ask("group") + "\n" + readers, *members, auditor)
             self.meet(new, members)
+            payment = f"transfer {others[0].id} {turn + 1}"
             if turn % 2:
                 old.stop()
                 for member in others:
                     member.http(f"/api/v1/agreement/replace/{old.id}?with={new.id}", b"")
             else:
+                old.ask(payment + " --id=rent")
+                expect(next(stream)[2]["action"], "transfer")
                 self.assertIn("1 more must type", old.ask(f"replace me {new.id}"))
                 others[0].ask(f"replace {old.id} {new.id}")
             eventually(lambda new=new: self.assertRegex(new.ask("balance me"), r"^\d+$"))
@@ -142,8 +145,15 @@ class Years(GroupCase):
                 eventually(lambda old=old: self.assertIn("has been replaced", old.ask("health")))
             old.stop()
             members = [*others, new]
-            new.ask(f"transfer {others[0].id} {turn + 1}")
-            expect([next(stream)[2]["action"] for _ in range(2)], ["inherit", "transfer"])
+            expect(next(stream)[2]["action"], "inherit")
+            if turn % 2:
+                self.assertIn("IdsLost", new.ask(payment + " --id=rent"))
+                self.assertIn("forget_ids", new.ask("health"))
+                new.ask("forget_ids") if turn == 1 else new.http("/api/v1/agreement/forget_ids", b"")
+            new.ask(payment + " --id=rent")
+            eventually(lambda new=new: expect(new.ask("operation rent"), "delivered"))
+            if turn % 2:
+                expect(next(stream)[2]["action"], "transfer")
 
         eventually(lambda: expect([auditor.ask(f"balance {key}") for _, key in keys[:4]], ["103", "99", "99", "99"]))
         expect({each["peer"] for each in auditor.json("/api/v1/agreement")["members"]}, {each.id for each in members})
@@ -188,7 +198,7 @@ class Years(GroupCase):
             expect(node.json(f"/api/v1/agreement/operation?id={name}"), {"status": "delivered"})
         _, position, _ = next(self.events(node))
         expect(next(self.events(node, f"?after={position}"))[:2], ("subscribed", position))
-        later = position.removesuffix(".1.0") + ".2.0"  # as after a restore from a backup
+        later = position.replace(".1.0.", ".2.0.")  # as after a restore from a backup
         expect(fetch(node.api, "GET", f"/api/v1/agreement/operations?after={later}")[0].status, 400)
 
     def test_an_open_group_moves_to_approval_with_its_value(self):

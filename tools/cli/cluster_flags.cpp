@@ -117,6 +117,16 @@ void add_snapshot_flags(const cluster_command& to, std::function<int()>& chosen)
   });
 }
 
+void add_call_flags(const cluster_command& call) {
+  call.first->add_option("node", call.second->name, "such as node-1")->required()->type_name("NODE");
+  call.first->add_option("words", call.second->words, "such as: add 3")->required()->type_name("COMMAND");
+  call.first
+    ->add_option("--id", call.second->operation_id, "the id of the operation, so that a repeat happens once")
+    ->check([](const std::string& id) { return std::string{id.empty() ? "the id is empty" : ""}; })
+    ->type_name("NAME");
+  call.first->add_flag("--force", call.second->is_confirmed, "join, leave or replace despite QuorumAtRisk");
+}
+
 } // namespace
 
 void add_cluster(CLI::App& app, std::function<int()>& chosen) {
@@ -180,15 +190,7 @@ void add_cluster(CLI::App& app, std::function<int()>& chosen) {
         add_order("remove", "stop a node and forget it, or forget a lost worker", run_cluster_remove)})
     command->add_option("name", options->name, "such as node-5")->required()->type_name("NAME");
   add("renew", "renew all certificates in the folder", run_cluster_renew);
-
-  const auto call = add_order("call", "run a command of the console on a node", run_cluster_call);
-  call.first->add_option("node", call.second->name, "such as node-1")->required()->type_name("NODE");
-  call.first->add_option("words", call.second->words, "such as: add 3")->required()->type_name("COMMAND");
-  call.first
-    ->add_option("--id", call.second->operation_id, "the id of the operation, so that a repeat happens once")
-    ->check([](const std::string& id) { return std::string{id.empty() ? "the id is empty" : ""}; })
-    ->type_name("NAME");
-  call.first->add_flag("--force", call.second->is_confirmed, "join, leave or replace despite QuorumAtRisk");
+  add_call_flags(add_order("call", "run a command of the console on a node", run_cluster_call));
 }
 
 } // namespace troupe::cli

@@ -5,10 +5,12 @@ namespace troupe::brb {
 namespace {
 
 constexpr duration ask_for_ids_every = std::chrono::seconds{1};
+constexpr std::size_t patient_queries = 2; ///< Commands wait while no more than these are unanswered.
 
 } // namespace
 
-id_handover::id_handover(const replica_part& shared) : replica_part(shared), again_(out_, [this] { ask(); }) {}
+id_handover::id_handover(const replica_part& shared, const std::set<peer_id>& connected)
+  : replica_part(shared), connected_(connected), again_(out_, [this] { ask(); }) {}
 
 const peer_id* id_handover::awaited_key() const {
   const auto old = view_.predecessors.find(self_);
@@ -18,15 +20,14 @@ const peer_id* id_handover::awaited_key() const {
 }
 
 void id_handover::on_progress() {
-  if (memory_.ids.inherited_since() || !is_heir() || awaits_settlement() || memory_.lost)
-    return;
-  journal_.write(inherited_promise{.since_ms = options_.wall_ms()});
-  ask();
-}
-
-void id_handover::on_connected(const peer_id& peer) {
-  if (const auto* const old = awaited_key(); old != nullptr && *old == peer)
+  if (!memory_.ids.inherited_since() && is_heir() && !awaits_settlement() && !memory_.lost)
+    journal_.write(inherited_promise{.since_ms = options_.wall_ms()});
+  if (awaited_key() != nullptr && !again_.running())
     ask();
+  const auto old = view_.predecessors.find(self_);
+  memory_.awaits_ids = old != view_.predecessors.end() && connected_.contains(old->second) &&
+                       view_.is_member(self_) && !memory_.ids.has_all_inherited() &&
+                       unanswered_ <= patient_queries;
 }
 
 void id_handover::ask() {
@@ -34,8 +35,10 @@ void id_handover::ask() {
   if (old == nullptr)
     return again_.stop();
   // After a restart, this node may have to fetch the last slots of the old key again.
-  if (!awaits_settlement() && !memory_.lost)
+  if (!awaits_settlement() && !memory_.lost && connected_.contains(*old)) {
+    ++unanswered_;
     out_.send(*old, ids_query{*view_.group, memory_.of(*old).delivered(), memory_.ids.last_inherited()});
+  }
   again_.start(ask_for_ids_every);
 }
 
@@ -44,6 +47,7 @@ void id_handover::on_page(const peer_id& from, const ids_page& what) {
   if (old == nullptr || *old != from || what.after != memory_.ids.last_inherited() || journal_.is_full() ||
       memory_.ids.size() + what.all.size() > options_.ids_max)
     return;
+  unanswered_ = 0;
   journal_.write(inherited_promise{*memory_.ids.inherited_since(), what.all.empty(), 0, what.all});
   journal_.when_synced([this, from, is_last = what.all.empty()] {
     if (is_last)
@@ -59,7 +63,8 @@ void id_handover::on_query(const peer_id& from, const ids_query& what) {
     return;
   if (offered_.empty())
     offered_ = memory_.ids.sorted_up_to(what.delivered);
-  const std::span rest{std::ranges::upper_bound(offered_, what.after, {}, &named_operation::id), offered_.end()};
+  const std::span rest{std::ranges::upper_bound(offered_, what.after, {}, &named_operation::id),
+                       offered_.end()};
   const auto page = rest.first(std::min(rest.size(), page_ids_max));
   out_.send(from, ids_page{what.after, {page.begin(), page.end()}});
   if (page.empty())

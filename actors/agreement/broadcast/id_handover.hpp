@@ -10,12 +10,12 @@ namespace troupe::brb {
 
 class id_handover : replica_part {
 public:
-  explicit id_handover(const replica_part& shared);
+  id_handover(const replica_part& shared, const std::set<peer_id>& connected);
 
   // ---- on the new node
   /// Starts the time of the old ids as soon as the old key can have no further slot, and asks for them.
+  /// It also says in replica_memory::awaits_ids whether commands should wait for the answer.
   void on_progress();
-  void on_connected(const peer_id& peer);
   void on_page(const peer_id& from, const ids_page& what);
 
   // ---- on the old node
@@ -27,7 +27,9 @@ private:
   const peer_id* awaited_key() const;
   void ask();
 
+  const std::set<peer_id>& connected_;
   timer again_;
+  std::size_t unanswered_ = 0;           ///< queries since the last page
   std::vector<named_operation> offered_; ///< ascending; empty outside of a handover
 };
 

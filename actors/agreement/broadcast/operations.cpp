@@ -39,6 +39,9 @@ void operations::submit(request_id id, std::vector<command> commands, answer_whe
 }
 
 void operations::enqueue(command_ref one) {
+  if (memory_.awaits_ids || !held_.empty())
+    return held_.size() < commands_max ? held_.push_back(std::move(one))
+                                       : finish(one, name(brb_errc::overloaded));
   if (one.name && join_first(one))
     return;
   if (one.name && (lacks_ids() || may_lack_slots()))
@@ -89,7 +92,7 @@ expected<operation_status, brb_errc> operations::status_of(std::string id) {
            : view_.is_member(self_)                         ? waiting
            : is_superseded(known->sequence)                 ? unknown
                                                             : suspended;
-  if (queued_ids_.contains(hash))
+  if (queued_ids_.contains(hash) || memory_.awaits_ids || !held_.empty())
     return waiting;
   if (lacks_ids() || view_.has_lost_promises)
     return unexpected(view_.has_lost_promises ? brb_errc::promises_lost : brb_errc::ids_lost);
@@ -211,11 +214,15 @@ void operations::take_over() {
 }
 
 void operations::flush() {
-  take_over();
+  if (!memory_.awaits_ids) {
+    take_over();
+    for (auto& one : std::exchange(held_, {}))
+      enqueue(std::move(one));
+  }
   while (!queue_.empty()) {
     if (const auto wrong = why_not_now()) {
       refuse_waiting(*wrong, out_.now());
-    } else if (!knows_last_slot() || awaits_settlement()) {
+    } else if (!knows_last_slot() || awaits_settlement() || memory_.awaits_ids) {
       break;
     } else if (slots_.size() >= pipeline_max) {
       refuse_waiting(brb_errc::source_already_has_pending_msg, out_.now() - command_patience);
@@ -229,7 +236,7 @@ void operations::flush() {
       cut_batch();
     }
   }
-  memory_.counters.waiting_commands = queue_.size();
+  memory_.counters.waiting_commands = waiting();
 }
 
 void operations::cut_batch() {

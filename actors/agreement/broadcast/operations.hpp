@@ -51,7 +51,7 @@ public:
   void on_log_failed();
   void resend_requests(const resend& what);
 
-  std::size_t waiting() const { return queue_.size(); }
+  std::size_t waiting() const { return queue_.size() + held_.size(); }
   std::size_t undelivered() const { return slots_.size(); }
   std::uint64_t last_sequence() const;
 
@@ -98,6 +98,7 @@ private:
 
   ledger& ledger_;
   std::deque<command_ref> queue_;
+  std::deque<command_ref> held_; ///< They come after the queue, and wait for the ids of our old key.
   hash_map<id_hash, queued_id> queued_ids_;
   std::uint64_t issued_; ///< our last sequence number that this node knows to have used
   const time_point started_ = out_.now();

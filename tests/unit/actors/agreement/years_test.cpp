@@ -80,14 +80,14 @@ private:
   /// The amount tells the id.
   void pay(std::size_t from) {
     const auto amount = 10 + (5 * rng_.below(8));
-    cluster[from].execute(transfer((from + amount) % 4, amount, std::to_string(amount)));
+    cluster[from].execute(transfer(amount / 5 % 4, amount, std::to_string(amount)));
   }
 
   void check_each_id_happened_once(std::size_t on) {
     std::set<std::pair<peer_id, std::string>> seen;
     for (const auto& one : operations_after(cluster[on].memory(), from_start).value().operations)
       if (one.what.action == "transfer")
-        CHECK(seen.emplace(one.source, one.what.arguments.at(1)).second);
+        CHECK(seen.emplace(cluster[on].view().latest_key(one.source), one.what.arguments.at(1)).second);
   }
 
   /// One member at a time is damaged. A lost slot that the answering quorum might not know is no part of the

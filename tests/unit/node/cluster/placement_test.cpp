@@ -34,6 +34,10 @@ struct scene {
     machine.expire(timer_id{1}, now);
     take();
   }
+  void wait_for_groups() {
+    machine.expire(timer_id{2}, now);
+    take();
+  }
   void take() {
     while (const auto next = machine.poll())
       if (const auto* order = std::get_if<placement::orders>(&*next)) {
@@ -236,13 +240,31 @@ TEST_CASE("cluster: the voters of a group move apart, one at a time", "[unit][cl
     on.join(worker);
   const node_status votes{.name = "", .state = node_state::running, .group = "g"};
   on.report("w1", votes);
+  on.wait_for_groups();
   REQUIRE(on.ordered["w1"].size() == 2);
   on.report("w1", votes);
+  on.wait_for_groups();
   REQUIRE(on.ordered["w1"].size() == 2); // the first one does not run yet
   on.report("w2", votes);
+  on.wait_for_groups();
   on.report("w3", votes);
   for (const auto* worker : {"w1", "w2", "w3"})
     REQUIRE(on.ordered[worker].size() == 1);
+}
+
+TEST_CASE("cluster: no voter moves to a worker whose nodes have yet to name their group", "[unit][cluster]") {
+  scene on{{"a", "b", "c", "d"}, false};
+  on.join("w1");
+  on.join("w2");
+  on.settle();
+  const node_status votes{.name = "", .state = node_state::running, .group = "g"};
+  on.report("w1", votes);
+  on.wait_for_groups();
+  on.report("w2", {.name = "", .state = node_state::running});
+  on.report("w2", votes);
+  on.wait_for_groups();
+  for (const auto& node : on.machine.snapshot().nodes)
+    CHECK(node.moves == 0);
 }
 
 TEST_CASE("cluster: with a store, a node only goes to workers that have found the probe of its own",

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/agreement/group/presence.hpp"
 
+#include "actors/agreement/group/quorum_warning.hpp"
 #include "tests/support/bank_cluster.hpp"
 
 #include <catch2/catch.hpp>
@@ -59,6 +60,34 @@ TEST_CASE("presence: a node that untrust has removed does not count on the other
   bank.cluster.restart(3);
   bank.settle();
   CHECK(bank.cluster[3].change_carefully(membership::change_kind::leave, 0) == "QuorumAtRisk");
+}
+
+TEST_CASE("presence: an open group holds back leaves that only together cost the quorum",
+          "[unit][membership]") {
+  using enum membership::change_kind;
+  agreement_cluster cluster{5, 5};
+  cluster[4].alive = false;
+  for (std::size_t node = 0; node < 4; ++node)
+    cluster[node].disconnect(4);
+  CHECK(cluster[0].change_carefully(leave, 0).empty());
+  CHECK(cluster[1].change_carefully(leave, 1).empty());
+  cluster.deliver_one(cluster[0].id, cluster[2].id);
+  cluster.deliver_one(cluster[1].id, cluster[3].id);
+  cluster.run();
+  REQUIRE(cluster[2].members().size() == 5);
+  CHECK_THAT(agreement::standing_line(cluster[2].view(), cluster[2].id, cluster[2].view().reachable).value(),
+             Catch::StartsWith("2 changes wait"));
+  CHECK(cluster[2].change_carefully(leave, 0) == "QuorumAtRisk");
+
+  SECTION("until the missing member is back") {
+    cluster.restart(4);
+    cluster.expire_all();
+  }
+  SECTION("until an operator confirms one") {
+    CHECK(cluster[2].leave(0).empty());
+  }
+  cluster.run();
+  CHECK(cluster[2].members().size() == 3);
 }
 
 } // namespace presence_test

@@ -112,6 +112,22 @@ TEST_CASE("repairs: a former quorum counts only if a member shows it, and not af
   CHECK_FALSE(brb::still_counts(founder, {actor_number(0)}, cluster[1].members()));
 }
 
+TEST_CASE("repairs: trust does not grow a group beyond what its proofs can show", "[unit][brb]") {
+  agreement_cluster cluster{4, 1};
+  cluster[0].execute("add", 1);
+  cluster.run();
+  CHECK(cluster[0].trust(1).empty());
+  CHECK(cluster[0].trust(2).empty());
+  CHECK(cluster[0].trust(3) == "TooLateToTrust");
+  for (const std::size_t node : {1U, 2U, 3U})
+    give_file(cluster, node);
+  drain(cluster);
+  CHECK(cluster[0].join(3).empty());
+  drain(cluster);
+  CHECK(cluster[3].members().size() == 4);
+  CHECK(cluster.all_read("{1}"));
+}
+
 TEST_CASE("repairs: their lines are read back, and other lines are refused", "[unit][membership]") {
   const membership::reconfig change{change_kind::leave, actor_number(1)};
   const auto line = membership::lines_of({{generation{3}, change}}).at(0);
