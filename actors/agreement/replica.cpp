@@ -69,7 +69,10 @@ void replica::on_packet(const peer_id& from, const packet& what) {
                  one.gen == retired_notice ? presence_.on_retired(from) : lock_export_.on_query(from, one);
                },
                [&](const lock_answer_ptr& one) { on_locks(from, one); },
-               [&](const ids_query& one) { id_handover_.on_query(from, one); },
+               [&](const ids_query& one) {
+                 if (!operations_.refuses_ids())
+                   id_handover_.on_query(from, one);
+               },
                [&](const ids_page& one) { id_handover_.on_page(from, one); },
                [&](const membership::signed_vote_ptr& one) { voting_.on_vote(from, one); },
                [&](const membership::consent_request& one) { consents_.on_request(from, one); },
@@ -171,37 +174,38 @@ void replica::on_disconnected(const peer_id& peer) {
 // ---- events
 
 void replica::on_event(const effect& event) {
-  std::visit(
-    overloaded{
-      [&](const certified& one) { deliveries_.on_certified(one.what); },
-      [&](const delivered& one) {
-        on_progress(one.what->header.source);
-        anti_entropy_.on_progress();
-        totality_.on_progress();
-        checkpoints_.on_delivered(*one.what);
-      },
-      [&](const members_changed&) {
-        on_group_changed();
-        if (!view_.history.empty())
-          tell_readers(view_.history.rbegin()->second);
-      },
-      [&](const checkpointed& one) {
-        checkpoints_.on_checkpointed();
-        tell_readers(memory_.checkpoint.proof); // Readers need it to compact their logs.
-        if (one.fetched) {
-          on_group_changed();
-          anti_entropy_.on_behind({});
-        }
-      },
-      [&](const locks_imported& one) { on_progress(one.source); },
-      [&](const behind& one) { anti_entropy_.on_behind(one); },
-      [&](const suspected& one) { accusations_.on_evidence(self_, one.what); },
-      // If this fails because we have voted for something else, `accusations` tries again.
-      [&](const expel& one) { ask_for({membership::change_kind::leave, one.who}, true, [](auto) {}); },
-      [&](const promise_lost&) { last_slot_.on_promise_lost(); }, [&](const log_failed&) { on_log_failed(); },
-      [](const auto&) {}, // an order for the actor
-    },
-    event);
+  std::visit(overloaded{
+               [&](const certified& one) { deliveries_.on_certified(one.what); },
+               [&](const delivered& one) {
+                 on_progress(one.what->header.source);
+                 anti_entropy_.on_progress();
+                 totality_.on_progress();
+                 checkpoints_.on_delivered(*one.what);
+               },
+               [&](const members_changed&) {
+                 on_group_changed();
+                 if (!view_.history.empty())
+                   tell_readers(view_.history.rbegin()->second);
+               },
+               [&](const checkpointed& one) {
+                 checkpoints_.on_checkpointed();
+                 tell_readers(memory_.checkpoint.proof); // Readers need it to compact their logs.
+                 if (one.fetched) {
+                   on_group_changed();
+                   anti_entropy_.on_behind({});
+                 }
+               },
+               [&](const locks_imported& one) { on_progress(one.source); },
+               [&](const behind& one) { anti_entropy_.on_behind(one); },
+               [&](const suspected& one) { accusations_.on_evidence(self_, one.what); },
+               // If this fails because we have voted for something else, `accusations` tries again.
+               [&](const expel& one) {
+                 ask_for({membership::change_kind::leave, one.who}, view_.needs_approval, [](auto) {});
+               },
+               [&](const promise_lost&) { last_slot_.on_promise_lost(); },
+               [&](const log_failed&) { on_log_failed(); }, [](const auto&) {}, // an order for the actor
+             },
+             event);
 }
 
 void replica::on_progress(const peer_id& source) {

@@ -51,7 +51,11 @@ struct recall {
     memory.own_approvals = approved.what.all;
   }
   void operator()(const named_promise& named) const { memory.ids.remember(named); }
-  void operator()(const inherited_promise& part) const { memory.ids.remember(part); }
+  void operator()(const inherited_promise& part) const {
+    memory.ids.remember(part);
+    // A second settlement could finish a slot of the old key whose ids the handover has left out.
+    memory.has_settled = memory.has_settled || !part.is_last;
+  }
   void operator()(const retired_promise&) const { memory.members.view.has_lost_promises = true; }
   void operator()(const covered_promise&) const {} // only matters if the checkpoint is lost: recovery.cpp
 };

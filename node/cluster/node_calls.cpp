@@ -43,7 +43,9 @@ void execute(node& on, words line, const call_answer& done) {
   if (!what)
     return done(call_failed(fmt::format("unknown command '{}': help lists them",
                                         repl::shown(line.empty() ? std::string{} : line.front()))));
-  const bool is_confirmed = what->run_confirmed && line.back() == "--force";
+  const bool is_confirmed = line.back() == "--force";
+  if (is_confirmed && !what->run_confirmed)
+    return done(call_failed(fmt::format("{} takes no --force", what->name)));
   if (is_confirmed)
     line.pop_back();
   const auto arguments = repl::arguments_of(*what, line);

@@ -606,6 +606,7 @@ TEST_CASE("cluster: init founds a group, and a node that moves keeps its subscri
 TEST_CASE("cluster: a call confirms a leave with --force", "[system][cluster]") {
   const test_cluster at{1, 1, {"--group-changes", "approved"}};
   REQUIRE(soon([&] { return at.call("node-1", {"add", "3"}).code == 0; }));
+  CHECK(at.call("node-1", {"add", "4", "--force"}).output.contains("add takes no --force"));
   CHECK(at.call("node-1", {"leave", "me"}).output.contains("QuorumAtRisk"));
   CHECK(at.call("node-1", {"leave", "me", "--force"}).code == 0);
   CHECK(soon([&] { return at.call("node-1", {"health"}).output.contains("has left"); }));

@@ -34,8 +34,7 @@ void id_handover::ask() {
   const auto* const old = awaited_key();
   if (old == nullptr)
     return again_.stop();
-  // After a restart, this node may have to fetch the last slots of the old key again.
-  if (!awaits_settlement() && !memory_.lost && connected_.contains(*old)) {
+  if (!memory_.lost && connected_.contains(*old)) {
     ++unanswered_;
     out_.send(*old, ids_query{*view_.group, memory_.of(*old).delivered(), memory_.ids.last_inherited()});
   }
@@ -59,7 +58,10 @@ void id_handover::on_page(const peer_id& from, const ids_page& what) {
 void id_handover::on_query(const peer_id& from, const ids_query& what) {
   const auto heir = view_.predecessors.find(from);
   if (!check_group(from, what.group) || heir == view_.predecessors.end() || heir->second != self_ ||
-      view_.has_lost_promises || lacks_ids() || memory_.of(self_).last_locked() < what.delivered)
+      view_.has_lost_promises || memory_.of(self_).last_locked() < what.delivered)
+    return;
+  // Without a slot of ours, the asker may have finished further slots of the key before ours.
+  if (what.delivered == 0 && view_.predecessors.contains(self_))
     return;
   if (offered_.empty())
     offered_ = memory_.ids.sorted_up_to(what.delivered);

@@ -19,7 +19,7 @@ public:
   void on_page(const peer_id& from, const ids_page& what);
 
   // ---- on the old node
-  /// A node that may lack an id does not answer, as the new one would take its list for complete.
+  /// Only call it if this node lacks no id, as the new one takes the list for complete.
   void on_query(const peer_id& from, const ids_query& what);
 
 private:

@@ -17,6 +17,7 @@ operations::operations(const replica_part& shared, ledger& values)
   for (const auto sequence : memory_.ids.slots_after(issued_))
     journal_.write(memory_.ids.promise_for(sequence, {}));
   on_progress();
+  expire_ids();
 }
 
 std::uint64_t operations::last_sequence() const {
@@ -39,12 +40,9 @@ void operations::submit(request_id id, std::vector<command> commands, answer_whe
 }
 
 void operations::enqueue(command_ref one) {
-  if (memory_.awaits_ids || !held_.empty())
-    return held_.size() < commands_max ? held_.push_back(std::move(one))
-                                       : finish(one, name(brb_errc::overloaded));
   if (one.name && join_first(one))
     return;
-  if (one.name && (lacks_ids() || may_lack_slots()))
+  if (one.name && !memory_.awaits_ids && (lacks_ids() || may_lack_slots()))
     return finish(one, name(brb_errc::ids_lost));
   if (one.name && memory_.ids.size() + queued_ids_.size() >= options_.ids_max)
     return finish(one, name(brb_errc::too_many_ids));
@@ -54,6 +52,7 @@ void operations::enqueue(command_ref one) {
   }
   if (one.name)
     queued_ids_.try_emplace(one.name->id, queued_id{one.name->command});
+  has_unchecked_ids_ = has_unchecked_ids_ || memory_.awaits_ids || !view_.is_member(self_);
   queue_.push_back(std::move(one));
 }
 
@@ -92,7 +91,7 @@ expected<operation_status, brb_errc> operations::status_of(std::string id) {
            : view_.is_member(self_)                         ? waiting
            : is_superseded(known->sequence)                 ? unknown
                                                             : suspended;
-  if (queued_ids_.contains(hash) || memory_.awaits_ids || !held_.empty())
+  if (queued_ids_.contains(hash) || memory_.awaits_ids)
     return waiting;
   if (lacks_ids() || view_.has_lost_promises)
     return unexpected(view_.has_lost_promises ? brb_errc::promises_lost : brb_errc::ids_lost);
@@ -152,6 +151,14 @@ void operations::dequeue(std::vector<command_ref>& into) {
     std::ranges::move(queued_ids_.find(named->id)->repeats, std::back_inserter(into));
     queued_ids_.erase(named->id);
   }
+}
+
+void operations::check_ids_again() {
+  std::vector<command_ref> all;
+  while (!queue_.empty())
+    dequeue(all);
+  for (auto& one : all)
+    enqueue(std::move(one));
 }
 
 void operations::refuse_first(std::string_view why) {
@@ -214,16 +221,14 @@ void operations::take_over() {
 }
 
 void operations::flush() {
-  if (!memory_.awaits_ids) {
-    take_over();
-    for (auto& one : std::exchange(held_, {}))
-      enqueue(std::move(one));
-  }
+  take_over();
   while (!queue_.empty()) {
     if (const auto wrong = why_not_now()) {
       refuse_waiting(*wrong, out_.now());
     } else if (!knows_last_slot() || awaits_settlement() || memory_.awaits_ids) {
       break;
+    } else if (std::exchange(has_unchecked_ids_, false)) {
+      check_ids_again();
     } else if (slots_.size() >= pipeline_max) {
       refuse_waiting(brb_errc::source_already_has_pending_msg, out_.now() - command_patience);
       if (!queue_.empty())
@@ -236,7 +241,7 @@ void operations::flush() {
       cut_batch();
     }
   }
-  memory_.counters.waiting_commands = waiting();
+  memory_.counters.waiting_commands = queue_.size();
 }
 
 void operations::cut_batch() {

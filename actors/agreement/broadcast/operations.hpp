@@ -51,7 +51,7 @@ public:
   void on_log_failed();
   void resend_requests(const resend& what);
 
-  std::size_t waiting() const { return queue_.size() + held_.size(); }
+  std::size_t waiting() const { return queue_.size(); }
   std::size_t undelivered() const { return slots_.size(); }
   std::uint64_t last_sequence() const;
 
@@ -87,6 +87,7 @@ private:
   bool may_lack_slots() const;
   void dequeue(std::vector<command_ref>& into);
   void refuse_first(std::string_view why);
+  void check_ids_again();
   void expire_ids();
   std::optional<brb_errc> why_not_now() const;
   duration wait_for_more() const;
@@ -98,7 +99,6 @@ private:
 
   ledger& ledger_;
   std::deque<command_ref> queue_;
-  std::deque<command_ref> held_; ///< They come after the queue, and wait for the ids of our old key.
   hash_map<id_hash, queued_id> queued_ids_;
   std::uint64_t issued_; ///< our last sequence number that this node knows to have used
   const time_point started_ = out_.now();
@@ -108,6 +108,7 @@ private:
   time_point last_cut_{};
   std::map<peer_id, delivered_vector> told_; ///< by member, while this node is none
   bool has_taken_over_ = false;
+  bool has_unchecked_ids_ = false;   ///< Some were queued before this node knew those of its old key.
   bool overflowed_ = false;          ///< the last batch had no room for the bytes of all commands
   membership::view_ptr shared_view_; ///< a copy for instances, which run on other threads
   duration resend_after_;

@@ -26,8 +26,8 @@ public:
   /// A vote that others need in order to follow this node's vote, or null.
   virtual signed_vote_ptr justification() const { return nullptr; }
 
-  /// The operator accepts that this generation's changes may cost the quorum.
-  virtual void accept_risk() {}
+  /// The operator accepts that this change may cost the quorum, also together with others.
+  virtual void accept_risk(const reconfig&) {}
 
   // The following functions are only called while this node may vote, and is not signing.
   virtual bool may_propose(const reconfig&) const { return true; }

@@ -16,7 +16,7 @@ std::vector<peer_id> merging::add(const peer_id& from, const signed_vote_ptr& vo
 
 void merging::reset() {
   box_ = {};
-  accepts_risk_ = false;
+  confirmed_.clear();
   votes_at_resend_.clear();
   renewed_.clear();
 }
@@ -70,7 +70,7 @@ election::next_vote merging::on_split() {
 /// Changes that were each harmless may together cost the quorum. They then wait for the missing members, or
 /// until one voter goes ahead.
 bool merging::is_held_back(const std::set<reconfig>& winner) const {
-  return winner.size() > 1 && !accepts_risk_ &&
+  return winner.size() > 1 && std::ranges::find_first_of(winner, confirmed_) == winner.end() &&
          std::ranges::none_of(votes(), [](const auto& one) { return is_binding(*one.second); }) &&
          agreement::vote_warning(view_.voters(), view_.reachable, winner);
 }

@@ -17,7 +17,7 @@ public:
   void reset() override;
   const votes_by_voter& votes() const override { return box_.votes(); }
   const std::map<peer_id, fault>& faults() const override { return box_.faults(); }
-  void accept_risk() override { accepts_risk_ = true; }
+  void accept_risk(const reconfig& change) override { confirmed_.insert(change); }
   bool may_propose(const reconfig& change) const override;
   next_vote respond_to(const signed_vote& latest) override;
   next_vote on_resend(duration pause) override;
@@ -30,7 +30,7 @@ private:
   electorate voters() const { return box_.electorate_of(view_.voters()); }
 
   ballot_box box_;
-  bool accepts_risk_ = false;
+  std::set<reconfig> confirmed_; ///< by the operator, in this generation
   votes_by_voter votes_at_resend_;
   std::set<peer_id>
     renewed_; ///< other voters that are not bound, and have sent their votes since the last resend

@@ -40,8 +40,9 @@ std::optional<std::string> member_line(const membership::view& now, const std::s
            "such an operation";
   if (const auto changes = merging_changes(now); changes.size() > 1)
     if (const auto why = vote_warning(now.voters(), reachable, changes))
-      return fmt::format("{} changes wait, as together they are a risk: {}. To go on all the same, confirm one "
-                         "of them", changes.size(), *why);
+      return fmt::format("{} changes wait, as together they are a risk: {}. Bring the missing members back, "
+                         "or untrust them on each member. To go on all the same, confirm one of the changes",
+                         changes.size(), *why);
   return absence_line(now.voters(), reachable);
 }
 

@@ -116,11 +116,9 @@ void voting::propose(const reconfig& change, const completion& done) {
 }
 
 void voting::propose_confirmed(const reconfig& change, const completion& done) {
+  election_->accept_risk(change);
   const auto own = vote_of(self_);
-  const bool is_merged = own && own->ballot == ballot_kind::merge && own->changes.contains(change);
-  if (is_merged || !check_proposal(change))
-    election_->accept_risk();
-  if (!is_merged)
+  if (!own || own->ballot != ballot_kind::merge || !own->changes.contains(change))
     return propose(change, done);
   respond_to(own);
   out_.verify({}, [done](bool) { done(std::nullopt); });

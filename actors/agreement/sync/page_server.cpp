@@ -74,10 +74,16 @@ anti_entropy_page page_server::page_for(const peer_id& peer, const anti_entropy_
       add(page.votes, page_votes_max, vote);
 
   const auto& base = memory_.checkpoint.proof;
-  const bool needs_checkpoint = base && base->what.gen <= *until &&
-                                (asked.wants_checkpoint || std::ranges::any_of(memory_.sources, [&](auto& one) {
-                                   return at(asked.delivered, one.first) < one.second.forgotten;
-                                 }));
+  // After a repair, a newcomer may be unable to verify the first certificates of a source.
+  const auto lacks_certificates = [&](const auto& one) {
+    const auto has = at(asked.delivered, one.first);
+    const auto first = has == 0 ? one.second.certificate_of(1) : nullptr;
+    return has < one.second.forgotten ||
+           (first && view_.was_repaired(first->gen) && at(base->what.delivered, one.first) > 0);
+  };
+  const bool needs_checkpoint =
+    base && base->what.gen <= *until &&
+    (asked.wants_checkpoint || std::ranges::any_of(memory_.sources, lacks_certificates));
   if (needs_checkpoint && asked.gen >= *until)
     page.checkpoint = base;
   else if (needs_checkpoint)

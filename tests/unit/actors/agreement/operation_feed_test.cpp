@@ -81,7 +81,9 @@ TEST_CASE_METHOD(group, "feed: names the slots that are no longer kept", "[unit]
   read_all(2);
   CHECK(missed == 2);
   CHECK(seen.size() < added);
-  CHECK(position == operations_after(cluster[0].memory(), from_now).value().position);
+  CHECK(position == operations_after(cluster[2].memory(), from_now).value().position);
+  CHECK(cluster[2].memory().delivered() == cluster[0].memory().delivered());
+  CHECK(operations_after(cluster[0].memory(), position).value().is_empty());
 }
 
 TEST_CASE_METHOD(group, "feed: refuses what is no position of this group", "[unit][brb]") {

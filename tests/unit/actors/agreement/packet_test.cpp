@@ -45,6 +45,8 @@ std::vector<packet> one_of_each() {
     equivocation{header, seal, other->header, other->seal},
     lock_query{group, header.source, generation{1}},
     std::make_shared<const lock_answer>(lock_answer{group, header.source, gen, 0, {{header, seal}}, {}, {}}),
+    ids_query{group, 3, {1}},
+    ids_page{{1}, {{{2}, {3}}}},
     vote,
     membership::consent_request{group, generation{1}, generation{2}},
     membership::consent_answer{group, membership::join_consent{generation{1}, generation{2}, seal}},

@@ -67,6 +67,53 @@ TEST_CASE_METHOD(tenant, "handover: commands wait for all its pages", "[unit][br
   CHECK(balance(0) == 130);
 }
 
+TEST_CASE_METHOD(tenant, "handover: checks an id that came just before the new key was a member",
+                 "[unit][brb]") {
+  for (const std::size_t member : {3U, 0U})
+    cluster[member].replace(3, 4);
+  // As in an actor whose mailbox never runs empty, no flush comes between the command and the decision.
+  cluster[4].driver().on_flush = [this, flush = cluster[4].driver().on_flush] {
+    if (cluster[4].view().is_member(cluster[4].id))
+      flush();
+  };
+  cluster[4].execute(rent);
+  settle();
+  CHECK(cluster[4].answers == std::vector<std::string>{""});
+  CHECK(balance(0) == 130);
+}
+
+TEST_CASE("handover: a restart does not finish a slot whose id it has left out", "[unit][brb]") {
+  auto type = **find_data_type("register");
+  type.needs_approval = true;
+  agreement_cluster cluster{5, 4, 1, type};
+  const auto settle = [&] {
+    for (int round = 0; round < 3; ++round) {
+      drain(cluster);
+      cluster.expire_all();
+    }
+  };
+  cluster.lose = all_of_kind<send_ptr>;
+  cluster[3].execute({"set", {"late"}, "rent"});
+  for (const std::size_t member : {0U, 1U, 2U})
+    cluster[member].replace(3, 4);
+  settle();
+  REQUIRE(cluster[4].status_of("rent") == operation_status::unknown);
+  cluster.lose = nullptr;
+  cluster.restart(4);
+  settle();
+  CHECK(cluster[0].memory().of(cluster[3].id).delivered() == 0);
+}
+
+TEST_CASE_METHOD(tenant, "handover: an old node whose missing ids have expired tells the rest",
+                 "[unit][brb]") {
+  cluster[3].alive = false;
+  replace(3, 4);
+  now_ms += 25 * 3'600'000;
+  cluster.restart(4);
+  replace(4, 5);
+  CHECK(run(5, transfer(0, 1, "tip")).empty());
+}
+
 TEST_CASE_METHOD(tenant, "handover: without it, a new key takes no id", "[unit][brb]") {
   const bool is_restored = GENERATE(false, true);
   if (is_restored) {

@@ -69,6 +69,7 @@ TEST_CASE("presence: an open group holds back leaves that only together cost the
   cluster[4].alive = false;
   for (std::size_t node = 0; node < 4; ++node)
     cluster[node].disconnect(4);
+  CHECK(cluster[2].join(0) == "JoinRequestForExistingMember"); // It confirms no other change.
   CHECK(cluster[0].change_carefully(leave, 0).empty());
   CHECK(cluster[1].change_carefully(leave, 1).empty());
   cluster.deliver_one(cluster[0].id, cluster[2].id);

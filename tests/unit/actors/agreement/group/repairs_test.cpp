@@ -128,6 +128,33 @@ TEST_CASE("repairs: trust does not grow a group beyond what its proofs can show"
   CHECK(cluster.all_read("{1}"));
 }
 
+TEST_CASE("repairs: a newcomer gets a checkpoint for what untrust has made unverifiable", "[unit][brb]") {
+  agreement_cluster cluster{6, 3};
+  cluster[0].execute("add", 1);
+  cluster.run();
+  for (const std::size_t member : {0U, 1U, 2U})
+    for (const std::size_t newcomer : {3U, 4U})
+      CHECK(cluster[member].trust(newcomer).empty());
+  give_file(cluster, 3);
+  give_file(cluster, 4);
+  drain(cluster);
+  cluster[2].alive = false;
+  for (const std::size_t member : {0U, 1U, 3U, 4U})
+    cluster[member].untrust(2);
+  cluster.configure([](auto& options) { options.checkpoint_every = 8; });
+  cluster[0].execute("add", 2);
+  cluster.run();
+  cluster.expire_all();
+  cluster.run();
+  give_file(cluster, 5);
+  CHECK(cluster[0].join(5).empty());
+  for (int round = 0; round < 3; ++round) {
+    drain(cluster);
+    cluster.expire_all();
+  }
+  CHECK(cluster[5].read() == "{1, 2}");
+}
+
 TEST_CASE("repairs: their lines are read back, and other lines are refused", "[unit][membership]") {
   const membership::reconfig change{change_kind::leave, actor_number(1)};
   const auto line = membership::lines_of({{generation{3}, change}}).at(0);
