@@ -38,6 +38,7 @@ private:
   /// Number of calls in the inbox. While there are any, calls from the I/O thread are queued behind them.
   /// This keeps the calls of a user that moves between threads in order.
   std::atomic<std::uint32_t> queued_{0};
+  std::atomic<std::size_t> deferred_credit_{0}; ///< granted, and not passed on to the link yet
 };
 
 struct lane_slot {

@@ -2,6 +2,7 @@
 // The handle of a lane. Calls on the I/O thread take effect at once, others go through the inbox.
 #include "transport/lanes/lane_slot.hpp"
 #include "transport/lanes/mux_link.hpp"
+#include "transport/lanes/window.hpp"
 #include "transport/net/io_loop.hpp"
 
 namespace troupe::transport {
@@ -23,8 +24,15 @@ void mux_lane::write(chunk_ptr bytes) {
   });
 }
 
+// A window is announced in halves, so a little credit can wait, and need not wake the I/O thread.
 void mux_lane::grant(std::size_t n) {
-  act([n](mux_link& owner, stream_id id) { owner.lane_grant(id, n); });
+  constexpr std::size_t deferred_credit_max = initial_window / 32;
+  if (deferred_credit_.fetch_add(n, std::memory_order_relaxed) + n < deferred_credit_max &&
+      !loop_->on_thread())
+    return;
+  act([all = deferred_credit_.exchange(0, std::memory_order_relaxed)](mux_link& owner, stream_id id) {
+    owner.lane_grant(id, all);
+  });
 }
 
 void mux_lane::finish() {
