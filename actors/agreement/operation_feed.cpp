@@ -25,7 +25,7 @@ public:
   struct place {
     std::uint64_t slots = 0;      ///< The reader has seen these slots whole.
     std::uint32_t operations = 0; ///< It has seen so many of the next slot.
-    std::uint32_t mark = 0;       ///< of the last slot that it has begun; 0 if that is not known
+    std::uint32_t mark = 0;       ///< mark_of() the last slot that it has begun, or 0
     std::string source = {};      ///< in base58, which is slow to make
   };
 

@@ -146,7 +146,8 @@ request_id replica_shell::open(std::shared_ptr<sure_answer<executed>> done, std:
   return last_request_;
 }
 
-caf::typed_response_promise<executed> replica_shell::answer_later(const std::function<void(request_id)>& start) {
+caf::typed_response_promise<executed>
+replica_shell::answer_later(const std::function<void(request_id)>& start) {
   auto promised = self_->make_response_promise<executed>();
   const auto deliver = [promised](executed result) mutable { promised.deliver(std::move(result)); };
   const auto done = std::make_shared<sure_answer<executed>>(deliver, executed{{replica_restarted}});
@@ -221,7 +222,8 @@ void replica_shell::carry_out(save_checkpoint& order) {
   auto records = records_of(order.what);
   std::ranges::move(order.ids.changes, std::back_inserter(records));
   send(self_, links_.store,
-       store::supersede_order{order.id, persist_taker{self_}, std::move(records), still_binding(covered, order.ids.up_to, order.ids.keeps_inherited),
+       store::supersede_order{order.id, persist_taker{self_}, std::move(records),
+                              still_binding(covered, order.ids.up_to, order.ids.keeps_inherited),
                               encode(promise{covered_promise{covered}})});
 }
 
@@ -299,7 +301,9 @@ replica_inside::behavior_type replica_shell::behaviour() {
     [this](const peer::joined& event) { feed([&] { replica_->on_connected(event.peer); }); },
     [this](const peer::left& event) { feed([&] { replica_->on_disconnected(event.peer); }); },
     [this](const change_members& wanted) {
-      return answer_later([&](request_id id) { replica_->change_members(id, wanted.what, wanted.forced, wanted.keeps_quorum); });
+      return answer_later([&](request_id id) {
+        replica_->change_members(id, wanted.what, wanted.forced, wanted.keeps_quorum);
+      });
     },
     [this](give_up_ids) { return answer_later([&](request_id id) { replica_->give_up_ids(id); }); },
     [this](const catch_up_from& wanted) {

@@ -68,7 +68,8 @@ expected<stable_checkpoint, explained> read_checkpoint(store::record_store& from
   return stable_checkpoint{*proof, std::make_shared<const bytes>(std::move(state))};
 }
 
-std::function<bool(byte_view)> still_binding(delivered_vector covered, std::uint64_t ids_from, bool keeps_inherited) {
+std::function<bool(byte_view)> still_binding(delivered_vector covered, std::uint64_t ids_from,
+                                             bool keeps_inherited) {
   return [covered = std::move(covered), ids_from, keeps_inherited](byte_view record) {
     if (has_inherited_ids(record))
       return keeps_inherited;

@@ -20,7 +20,9 @@ expected<stable_checkpoint, explained> read_checkpoint(store::record_store& from
 unexpected<explained> unusable_checkpoint(std::string_view why);
 
 /// False for what the checkpoint replaces: locks and deliveries of slots it covers, and records of earlier
-/// checkpoints. The same holds for the ids of the slots before `ids_from`, and for those of earlier keys unless `keeps_inherited` is set. Other promises stay for ever.
-std::function<bool(byte_view record)> still_binding(delivered_vector covered, std::uint64_t ids_from = 0, bool keeps_inherited = true);
+/// checkpoints. The same holds for the ids of the slots before `ids_from`, and for those of earlier keys
+/// unless `keeps_inherited` is set. Other promises stay for ever.
+std::function<bool(byte_view record)> still_binding(delivered_vector covered, std::uint64_t ids_from = 0,
+                                                    bool keeps_inherited = true);
 
 } // namespace troupe::brb
