@@ -24,16 +24,17 @@ struct certificate_packet {
 using packet =
   std::variant<send_ptr, fragment_ptr, echo_message, certificate_packet, delivered_message,
                anti_entropy_request, anti_entropy_page, checkpoint_vote, checkpoint_ptr, state_request,
-               state_page, equivocation, lock_query, lock_answer_ptr, ids_query, ids_page, membership::signed_vote_ptr,
-               membership::consent_request, membership::consent_answer, membership::open_approvals>;
+               state_page, equivocation, lock_query, lock_answer_ptr, ids_query, ids_page,
+               membership::signed_vote_ptr, membership::consent_request, membership::consent_answer,
+               membership::open_approvals>;
 
 using frame =
   std::variant<flat<wire::BrbSend>, flat<wire::BrbFragment>, flat<wire::BrbEcho>, flat<wire::BrbCertificate>,
                flat<wire::BrbDelivered>, flat<wire::AntiEntropyRequest>, flat<wire::AntiEntropyPage>,
                flat<wire::BrbCheckpointVote>, flat<wire::BrbCheckpoint>, flat<wire::CheckpointStateRequest>,
                flat<wire::CheckpointStatePage>, flat<wire::BrbEvidence>, flat<wire::BrbLockQuery>,
-               flat<wire::BrbLocks>, flat<wire::BrbIdsQuery>, flat<wire::BrbIds>, flat<wire::MembershipVote>, flat<wire::ConsentRequest>,
-               flat<wire::ConsentAnswer>, flat<wire::OpenApprovals>>;
+               flat<wire::BrbLocks>, flat<wire::BrbIdsQuery>, flat<wire::BrbIds>, flat<wire::MembershipVote>,
+               flat<wire::ConsentRequest>, flat<wire::ConsentAnswer>, flat<wire::OpenApprovals>>;
 
 /// Whether the packet belongs to voting_protocol_id instead of protocol_id.
 bool is_voting(const packet& what);

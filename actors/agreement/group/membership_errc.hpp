@@ -32,7 +32,7 @@ enum class membership_errc : std::uint8_t {
   promises_lost = 24,        ///< this node has lost its data, and signs nothing more
   key_replaced = 25,         ///< the key has been replaced, and can neither join nor be replaced again
   open_group = 26,           ///< only a group whose changes need approval replaces keys
-  too_late_to_trust = 27,          ///< after this `trust`, the proofs of the smaller group would not count
+  too_late_to_trust = 27,    ///< after this `trust`, the proofs of the smaller group would not count
 };
 
 std::string_view name(membership_errc code);
