@@ -6,6 +6,7 @@
 
 #include "actors/runtime/service_interface.hpp"
 #include "messages/types/flat.hpp"
+#include "messages/types/gateway_rules.hpp"
 
 namespace troupe {
 
@@ -33,7 +34,9 @@ struct catalog {
   service (*agreement)(const known_data_type& type) = nullptr;
   std::vector<route_group> (*further_routes)(const service_host& of) = nullptr;
   /// Makes the handler that serves folders and feeds to browsers.
-  http_handler (*gateway)(const service_host& of, const std::string& domain) = nullptr;
+  expected<http_handler, explained> (*gateway)(const service_host& of,
+                                               const folders::gateway_rules& rules) = nullptr;
+  expected<void, explained> (*check_gateway)(const folders::gateway_rules& rules) = nullptr;
   /// Begins a call from another process of a cluster that is meant for a service, such as an upload. Returns
   /// false, and never calls `done`, if no service takes such a call.
   bool (*take_cluster_call)(const service_host& on, const wire::ClusterCall& what,

@@ -120,6 +120,7 @@ public:
     uploads_.sweep([](const file_writer&) {});
   }
   /// Deletes expired files, and frees the space of one segment.
+  expected<void, blocks_errc> sync_all() { return sync(); }
   expected<bool, blocks_errc> tidy(std::uint64_t wall_ms);
   std::string broken_invariant();
 

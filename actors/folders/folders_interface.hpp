@@ -4,7 +4,11 @@
 
 #include "actors/blocks/blocks_interface.hpp"
 #include "actors/chunks/feeds/feeds_interface.hpp"
+#include "actors/folders/page_cache.hpp"
 #include "actors/store/files/packed_folder.hpp"
+#include "messages/types/gateway_rules.hpp"
+
+#include <set>
 
 namespace troupe::folders {
 
@@ -16,6 +20,8 @@ struct place {
   std::string path = {};   ///< from the root, with a slash before each name
   std::string type = {};   ///< if it was put into the block store with a type or a name
 };
+
+inline constexpr const char* blocked_text = "the operator of this gateway has blocked this content";
 
 struct put_options {
   store_kind store = store_kind::blocks;
@@ -45,6 +51,13 @@ public:
     copy.evicts_ = true;
     return copy;
   }
+  /// Returns a tree that answers with the status 410 for each path to or through a file with such a hash.
+  tree blocking(std::set<digest> hashes) const {
+    auto copy = *this;
+    copy.blocked_ = std::make_shared<const std::set<digest>>(std::move(hashes));
+    return copy;
+  }
+  bool is_blocked(const digest& hash) const { return blocked_ && blocked_->contains(hash); }
 
   /// Stores a folder, and answers when it is durable. pack_of_files() and pack_of_directory() make a pack.
   /// Hidden entries, keys and data directories are refused, unless the latter or unscreened() has let them
@@ -62,6 +75,7 @@ public:
   /// The whole folder, for a pack_reader.
   std::shared_ptr<http_body> pack(const place& folder, std::uint64_t skipped = 0) const;
 
+  const blocks::files& block_store() const { return blocks_; }
   const chunks::files& overlay() const { return chunks_; }
 
   // ---- the same with completion tokens of Asio (docs/guides/embedding.md, "Futures and coroutines")
@@ -86,6 +100,7 @@ public:
 
 private:
   struct path_walk;
+  struct name_search;
 
   template <class T>
   bool admit(store_kind store, answer<T>& done) const;
@@ -93,18 +108,22 @@ private:
   void measure(const place& listed, const answer<place>& done) const;
   void open(const file_address& root, const std::string& path, answer<place> done) const;
   void walk(path_walk at, const answer<place>& done) const;
+  void search(name_search at, const answer<entry>& done) const;
+  void read_page(const place& folder, std::uint64_t number, const answer<page_cache::page_ptr>& done) const;
   void follow_link(path_walk at, const entry& link, const answer<place>& done) const;
   void make_room(const place& wanted, const std::function<void()>& then) const;
 
   blocks::files blocks_;
   chunks::files chunks_;
   bool evicts_ = false;
+  std::shared_ptr<const std::set<digest>> blocked_;
+  std::shared_ptr<page_cache> pages_ = std::make_shared<page_cache>();
 };
 
 /// Below /api/v1/files.
 std::vector<api_route> folder_routes(const tree& of);
-/// Serves folders and feeds to browsers. Give it a port of its own. Each site has a host name below
-/// `localhost`, and below `domain` unless that is empty.
-http_handler gateway_handler(const tree& of, const std::string& domain = {});
+/// Serves folders and feeds to browsers. Give it a port of its own. Fails if a rule is malformed.
+expected<http_handler, explained> gateway_handler(const tree& of, const gateway_rules& rules);
+expected<void, explained> check_rules(const gateway_rules& rules);
 
 } // namespace troupe::folders

@@ -3,6 +3,7 @@
 // either below a path such as /ADDRESS/, or has a host of its own. The answers are made on the node's caller.
 #include "actors/chunks/exchange_interface.hpp"
 #include "actors/folders/paths_interface.hpp"
+#include "actors/folders/site_access_interface.hpp"
 #include "actors/folders/site_host.hpp"
 #include "actors/runtime/served_file.hpp"
 #include "messages/codec/media_type.hpp"
@@ -45,14 +46,6 @@ http_response folder_page(const place& at, const std::vector<entry>& entries) {
   return answer;
 }
 
-std::string query_of(const http_request& asked) {
-  std::string text;
-  for (const auto& [name, value] : asked.query)
-    text += (text.empty() ? '?' : '&') + percent_encoded(name) + (value.empty() ? "" : "=") +
-            percent_encoded(value);
-  return text;
-}
-
 http_response redirect_to(const std::string& target) {
   return {302, "text/plain", "", {{"Location", target}}};
 }
@@ -64,15 +57,16 @@ struct visit {
   bool has_own_host;
   /// Links in a page only work below a slash. This target is relative, so it also fits behind a proxy.
   std::string with_slash;
+  std::string without_slash; ///< likewise, for a path that ends with a slash
   http_reply reply;
 
   // `root` is an address, which a path may follow.
 
   void serve(const std::string& root) const {
     of.resolve(root + path, [*this, root](const expected<place, folder_problem>& at) {
-      if (!at && at.error().is_absent && has_own_host)
-        return serve_in_place(root, fallbacks(), at.error());
-      or_refuse(reply, [this](const place& found) { serve_place(found); })(at);
+      if (!at && at.error().is_absent)
+        return serve_page_or(root, [=, *this] { serve_in_place(root, fallbacks(), at.error()); });
+      or_refuse(reply, [&](const place& found) { serve_place(root, found); })(at);
     });
   }
 
@@ -98,27 +92,51 @@ private:
     unsigned status;
   };
 
-  void serve_place(const place& at) const {
+  bool may_be_page() const {
+    const auto bare = path.substr(0, path.find_last_not_of('/') + 1);
+    return media_type_of(bare.substr(bare.rfind('/') + 1)) == unknown_media_type;
+  }
+
+  /// Serves PATH.html if the site has that file. The links of such a page only work without a slash behind
+  /// it.
+  void serve_page_or(const std::string& root, const std::function<void()>& otherwise) const {
+    const bool has_slash = path.ends_with('/');
+    const auto bare = path.substr(0, path.size() - (has_slash ? 1 : 0));
+    if (bare.empty() || bare.ends_with('/') || !may_be_page())
+      return otherwise();
+    of.resolve(root + bare + ".html", [=, *this](const expected<place, folder_problem>& page) {
+      if (page ? page->found.is_folder() : page.error().is_absent)
+        return otherwise();
+      or_refuse(reply, [&](const place& file) {
+        reply(has_slash ? redirect_to(without_slash) : content_at(of, file));
+      })(page);
+    });
+  }
+
+  void serve_place(const std::string& root, const place& at) const {
     if (!at.found.is_folder())
       return reply(content_at(of, at));
     if (!path.ends_with('/'))
-      return reply(redirect_to(with_slash));
-    of.resolve_in(at, "index.html", [*this, at](const expected<place, folder_problem>& index) {
+      return serve_page_or(root, [*this] { reply(redirect_to(with_slash)); });
+    of.resolve_in(at, "index.html", [=, *this](const expected<place, folder_problem>& index) {
       if (index ? !index->found.is_folder() : !index.error().is_absent)
         return or_refuse(reply, [this](const place& file) { reply(content_at(of, file)); })(index);
-      of.list(at, or_refuse(reply, [*this, at](const std::vector<entry>& entries) {
-                reply(folder_page(at, entries));
-              }));
+      serve_page_or(root, [*this, at] {
+        of.list(at, or_refuse(reply, [*this, at](const std::vector<entry>& entries) {
+                  reply(folder_page(at, entries));
+                }));
+      });
     });
   }
 
   /// Returns what to serve if the path leads nowhere, the last choice first. A site without a page for errors
   /// is taken for a single-page application. Its missing scripts and images must not get that page, though.
   std::vector<fallback> fallbacks() const {
-    const bool may_be_page = media_type_of(path.substr(path.rfind('/') + 1)) == unknown_media_type;
-    if (!may_be_page)
+    if (!has_own_host)
+      return {};
+    if (!may_be_page())
       return {{"/404.html", 404}};
-    return {{"/index.html", 200}, {"/404.html", 404}, {path + ".html", 200}};
+    return {{"/index.html", 200}, {"/404.html", 404}};
   }
 
   void serve_in_place(const std::string& root, std::vector<fallback> left, const folder_problem& why) const {
@@ -163,12 +181,13 @@ bool is_navigation(const http_request& asked) {
   return asked.header("sec-fetch-mode") == "navigate" || asked.header("upgrade-insecure-requests") == "1";
 }
 
-void serve_site(const tree& of, const std::string& domain, const http_request& asked,
+void serve_site(const tree& of, const site_lists& lists, const http_request& asked,
                 const http_reply& client) {
-  const auto host = asked_host::of(asked.header("host"), domain);
+  const auto host = asked_host::of(asked.header("host"), lists);
   const auto path = host.site ? *host.site + path_in(asked) : path_in(asked).substr(1);
   const auto site = path.substr(0, path.find('/'));
-  const http_reply reply = [client, host, can_change = is_in_feed(path)](http_response answer) {
+  const http_reply reply = [client, host,
+                            can_change = host.is_chosen || is_in_feed(path)](http_response answer) {
     client(for_browsers(std::move(answer), host, can_change));
   };
   if (asked.method != "GET") {
@@ -183,22 +202,35 @@ void serve_site(const tree& of, const std::string& domain, const http_request& a
   if (const auto label = label_of_site(site); label && host.has_sites_below && is_navigation(asked))
     return reply(
       redirect_to(fmt::format("//{}.{}/{}{}", *label, asked.header("host"),
-                              raw.substr(std::min(raw.find('/', 1), raw.size() - 1) + 1), query_of(asked))));
-  const visit wanted{of, path.substr(site.size()), host.site.has_value(),
-                     "./" + raw.substr(raw.rfind('/') + 1) + "/" + query_of(asked), reply};
-  if (!is_in_feed(path))
-    return wanted.serve(site);
-  if (const auto feed = chunks::parse_feed_id(site))
-    return wanted.serve_feed(*feed);
-  reply(http_error(404,
-                   "open /ADDRESS/PATH or /feed:ID/PATH (a site with absolute links needs a host of its own: "
-                   "open it on localhost)"));
+                              raw.substr(std::min(raw.find('/', 1), raw.size() - 1) + 1), asked.raw_query)));
+  const auto name = site_name::parse(site);
+  if (!name)
+    return reply(http_error(404,
+                            "open /ADDRESS/PATH or /feed:ID/PATH (a site with absolute links needs a host of "
+                            "its own: open it on localhost)"));
+  const auto bare = raw.substr(0, raw.find_last_not_of('/') + 1);
+  const auto last_name = bare.substr(bare.rfind('/') + 1);
+  const visit wanted{of,
+                     path.substr(site.size()),
+                     host.site.has_value(),
+                     "./" + last_name + "/" + asked.raw_query,
+                     "../" + last_name + asked.raw_query,
+                     reply};
+  when_admitted(of, lists, asked, *name, reply, [wanted, name] {
+    name->is_feed ? wanted.serve_feed(name->address.hash) : wanted.serve(name->text());
+  });
 }
 
 } // namespace
 
-http_handler gateway_handler(const tree& of, const std::string& domain) {
-  return std::bind_front(serve_site, of.paying(0).evicting(), domain);
+expected<http_handler, explained> gateway_handler(const tree& of, const gateway_rules& rules) {
+  return site_lists::of(rules).map([&](const site_lists& lists) -> http_handler {
+    return std::bind_front(serve_site, of.paying(0).evicting().blocking(lists.blocked), lists);
+  });
+}
+
+expected<void, explained> check_rules(const gateway_rules& rules) {
+  return site_lists::of(rules).map([](const site_lists&) {});
 }
 
 } // namespace troupe::folders

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/folders/packs.hpp"
 
+#include "actors/folders/link_check.hpp"
 #include "actors/store/files/secret_screen.hpp"
 #include "actors/store/posix_file.hpp"
 #include "messages/codec/folder_pack.hpp"
@@ -128,9 +129,9 @@ struct directory_scan {
   }
 
   /// The files of a store lie below the one that marks their data directory.
-  void screen_parents() {
+  void screen_parents(const std::filesystem::path& of) {
     std::error_code ignored;
-    for (auto folder = std::filesystem::canonical(root, ignored); folder.has_relative_path();) {
+    for (auto folder = std::filesystem::canonical(of, ignored); folder.has_relative_path();) {
       folder = folder.parent_path();
       if (secret_in(start_of(open_in({}, folder / "format", true)).value_or("")) == secret::data_directory) {
         has_secrets = true;
@@ -179,6 +180,25 @@ struct directory_scan {
       return refuse(path, cannot_read());
     target = target.substr(0, static_cast<std::size_t>(size));
     lines.push_back({name, entry_kind::link, target.size(), {}, target});
+  }
+
+  void check_links() {
+    link_map entries;
+    std::filesystem::path folder;
+    for (const auto& line : lines) {
+      if (line.name.empty()) {
+        folder = folder.parent_path();
+        continue;
+      }
+      entries[folder / line.name] = {line.kind, line.target};
+      if (line.kind == entry_kind::folder)
+        folder /= line.name;
+    }
+    for (const auto& [path, one] : entries)
+      if (const auto works =
+            one.kind == entry_kind::link ? check_link(entries, path) : expected<void, explained>{};
+          !works)
+        refuse(path, "is a link that " + works.error().text + " (--follow-links stores what it leads to)");
   }
 };
 
@@ -283,11 +303,23 @@ std::shared_ptr<http_body> pack_of_files(const std::map<std::string, std::string
 expected<std::shared_ptr<http_body>, explained> pack_of_directory(const std::filesystem::path& directory,
                                                                   store_kind store,
                                                                   const directory_options& options) {
-  store::unique_fd root{::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-  directory_scan scan{directory, &options};
+  std::error_code unknown;
+  const bool is_file = options.is_site && std::filesystem::is_regular_file(directory, unknown);
+  auto how = options;
+  how.follows_links = options.follows_links || is_file;
+  directory_scan scan{is_file ? directory.parent_path() : directory, &how};
+  store::unique_fd root{
+    ::open(is_file ? (scan.root / ".").c_str() : directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
   if (!options.takes_secrets)
-    scan.screen_parents();
-  scan.add_folder(root, {});
+    scan.screen_parents(directory);
+  if (is_file) {
+    scan.add_entry(root, directory.filename(), directory.filename());
+    scan.lines.emplace_back();
+  } else {
+    scan.add_folder(root, {});
+  }
+  if (options.is_site && scan.problems == 0)
+    scan.check_links();
   if (scan.problems > directory_scan::told_max)
     scan.told += fmt::format("\n  and {} more", scan.problems - directory_scan::told_max);
   if (scan.has_secrets)
@@ -306,8 +338,8 @@ expected<std::shared_ptr<http_body>, explained> pack_of_directory(const std::fil
     size += line.size() + next.size;
   }
   // The scan has screened it.
-  return unscreened(std::make_shared<directory_pack>(std::move(root), directory.string(),
-                                                     std::move(scan.lines), size, options.follows_links));
+  return unscreened(std::make_shared<directory_pack>(std::move(root), scan.root.string(),
+                                                     std::move(scan.lines), size, how.follows_links));
 }
 
 } // namespace troupe::folders

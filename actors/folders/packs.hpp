@@ -26,6 +26,9 @@ struct directory_options {
   bool takes_hidden = false;
   /// Also packs private keys and data directories, which are refused otherwise.
   bool takes_secrets = false;
+  /// Refuses links that lead to no entry of the pack. The path may then be a file, which becomes the only
+  /// entry.
+  bool is_site = false;
 };
 
 /// Looks at all that is in a directory first. The error has a line for each entry that cannot be stored. The

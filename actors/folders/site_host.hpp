@@ -3,7 +3,7 @@
 // keep the data of two hosts apart, and only on a host of its own does a site have the path `/`. Pure.
 #pragma once
 
-#include "messages/codec/folder_listing.hpp"
+#include "actors/folders/site_lists.hpp"
 #include "messages/codec/hex.hpp"
 #include "messages/codec/multibase.hpp"
 #include "messages/codec/typed_text.hpp"
@@ -18,11 +18,11 @@ constexpr std::string_view feed_prefix = "feed:";
 /// most 63 characters and ignores case, so it has the hash in base32, behind `b` for the block store, `o` for
 /// the overlay, or `f` for a feed.
 inline std::optional<std::string> label_of_site(std::string_view site) {
-  const bool is_feed = site.starts_with(feed_prefix);
-  const auto address = file_address::parse(is_feed ? site.substr(feed_prefix.size()) : site);
-  if (!address || (is_feed && address->store != store_kind::overlay))
+  const auto name = site_name::parse(site);
+  if (!name)
     return std::nullopt;
-  return (is_feed ? 'f' : address->store == store_kind::blocks ? 'b' : 'o') + base32_encode(address->hash);
+  const auto& [store, hash] = name->address;
+  return (name->is_feed ? 'f' : store == store_kind::blocks ? 'b' : 'o') + base32_encode(hash);
 }
 
 /// The reverse of label_of_site(), for a label in lower case.
@@ -40,14 +40,17 @@ inline std::optional<std::string> site_with_label(std::string_view label) {
 struct asked_host {
   bool has_sites_below = false;                   ///< It is `localhost`, or the gateway's domain.
   std::optional<std::string> site = std::nullopt; ///< It is the host of this site.
+  bool is_chosen = false;                         ///< The operator has given it to that site.
 
-  static asked_host of(std::string_view header, std::string_view domain) {
+  static asked_host of(std::string_view header, const site_lists& lists) {
     const auto colon = std::min(header.find(':'), header.size());
     if (header.find_first_not_of("0123456789", colon + 1) != std::string_view::npos)
       return {};
     const auto host = typed::lower_case(header.substr(0, colon));
+    if (const auto chosen = lists.by_host.find(host); chosen != lists.by_host.end())
+      return {false, chosen->second, true};
     const auto is_base = [&](std::string_view name) {
-      return name == "localhost" || (!domain.empty() && name == typed::lower_case(domain));
+      return name == "localhost" || (!lists.domain.empty() && name == typed::lower_case(lists.domain));
     };
     const auto dot = host.find('.');
     if (dot == std::string::npos || !is_base(host.substr(dot + 1)))

@@ -10,6 +10,8 @@
 
 #include <fmt/format.h>
 
+#include <numeric>
+
 namespace troupe::folders {
 namespace {
 
@@ -17,7 +19,12 @@ namespace {
 template <class T, class Then>
 auto or_fail(const tree::answer<T>& done, Then then) {
   return [done, then = std::move(then)](const auto& result) {
-    result ? then(*result) : done(unexpected(folder_problem{result.error().status, result.error().text}));
+    if (result)
+      return then(*result);
+    if constexpr (std::convertible_to<decltype(result.error()), folder_problem>)
+      done(unexpected(result.error()));
+    else
+      done(unexpected(folder_problem{result.error().status, result.error().text}));
   };
 }
 
@@ -42,11 +49,20 @@ unexpected<folder_problem> absent(std::string why) {
   return unexpected(folder_problem{404, std::move(why), true});
 }
 
+unexpected<folder_problem> malformed(const explained& why) {
+  return unexpected(folder_problem{422, why.text});
+}
+
 } // namespace
 
-struct tree::path_walk {
-  static constexpr std::size_t links_max = 16;
+struct tree::name_search {
+  place folder;
+  std::string name;
+  std::uint64_t first_page = 0;
+  std::uint64_t end_page = listing_page::count_in(folder.found.size);
+};
 
+struct tree::path_walk {
   std::vector<place> places; ///< The last one is where the walk is, and `..` leads to the one before it.
   std::string rest;
   std::size_t links = 0;
@@ -140,6 +156,8 @@ void tree::resolve(std::string_view path, answer<place> done) const {
 void tree::open(const file_address& root, const std::string& path, answer<place> done) const {
   if (!admit(root.store, done))
     return;
+  if (is_blocked(root.hash))
+    return done(unexpected(folder_problem{410, blocked_text}));
   measure({root, {.hash = root.hash}}, or_fail(done, [*this, path, done](const place& measured) {
             sniff_folder(source_of(measured.root), measured.root.hash, measured.found.size,
                          or_fail(done, [=, *this](bool is_folder) {
@@ -177,28 +195,65 @@ void tree::walk(path_walk at, const answer<place>& done) const {
   if (!here.found.is_folder())
     return done(absent(fmt::format("{} is a file, and no folder",
                                    here.found.name.empty() ? here.root.text() : here.found.name)));
-  list(here, or_fail(done, [=, *this](const std::vector<entry>& entries) {
-         const auto found = std::ranges::find(entries, name, &entry::name);
-         if (found == entries.end())
-           return done(
-             absent(fmt::format("the folder has no entry \"{}\"", printable(name, entry_name_max))));
-         if (found->is_link())
-           return follow_link(at, *found, done);
-         const place next{here.root, *found, 0, here.path + "/" + found->name};
-         const auto go_on = [=, *this](const place& measured) {
-           if (measured.found.size != next.found.size)
-             return done(unexpected(folder_problem{422, "the file has another size than its folder says"}));
-           auto further = at;
-           further.places.push_back(measured);
-           walk(std::move(further), done);
-         };
-         found->is_folder() || found->size == 0 ? go_on(next) : measure(next, or_fail(done, go_on));
-       }));
+  answer<entry> on_found = or_fail(done, [=, *this](const entry& found) {
+    if (is_blocked(found.hash))
+      return done(unexpected(folder_problem{410, blocked_text}));
+    if (found.is_link())
+      return follow_link(at, found, done);
+    const place next{here.root, found, 0, here.path + "/" + found.name};
+    const auto go_on = [=, *this](const place& measured) {
+      if (measured.found.size != next.found.size)
+        return done(unexpected(folder_problem{422, "the file has another size than its folder says"}));
+      auto further = at;
+      further.places.push_back(measured);
+      walk(std::move(further), done);
+    };
+    found.is_folder() || found.size == 0 ? go_on(next) : measure(next, or_fail(done, go_on));
+  });
+  if (admit(here.root.store, on_found))
+    search({here, name}, on_found);
+}
+
+void tree::search(name_search at, const answer<entry>& done) const {
+  if (at.first_page == at.end_page)
+    return done(absent(fmt::format("the folder has no entry \"{}\"", printable(at.name, entry_name_max))));
+  const auto middle = std::midpoint(at.first_page, at.end_page);
+  read_page(at.folder, middle, or_fail(done, [=, *this](const page_cache::page_ptr& page) {
+              const auto found = page->find(at.name, at.folder.root.store);
+              if (!found || *found)
+                return found ? done(**found) : done(malformed(found.error()));
+              const auto first = page->begins_after(at.name) ? at.first_page : middle + 1;
+              const auto end = page->ends_before(at.name) ? at.end_page : middle;
+              search({at.folder, at.name, std::min(first, end), end}, done);
+            }));
+}
+
+void tree::read_page(const place& folder, std::uint64_t number,
+                     const answer<page_cache::page_ptr>& done) const {
+  const page_cache::key key{folder.found.hash, folder.found.size, number};
+  if (auto known = pages_->find(key))
+    return done(std::move(known));
+  make_room(folder, [=, *this] {
+    const auto reader = std::make_shared<entry_reader>(
+      source_of(folder.root), folder.found, listing_page::first_byte(number), listing_page::bytes_needed);
+    reader->fill(listing_page::bytes_needed, [=, *this] {
+      const auto& text = *reader->result();
+      if (!text)
+        return done(unexpected(text.error()));
+      auto parsed = listing_page::parse(*text, number);
+      if (!parsed)
+        return done(malformed(parsed.error()));
+      const auto page = std::make_shared<const listing_page>(*std::move(parsed));
+      if (folder.found.size > listing_page::stretch)
+        pages_->add(key, page);
+      done(page);
+    });
+  });
 }
 
 void tree::follow_link(path_walk at, const entry& link, const answer<place>& done) const {
-  if (++at.links > path_walk::links_max)
-    return done(absent(fmt::format("the path has more than {} links", path_walk::links_max)));
+  if (++at.links > path_links_max)
+    return done(absent(fmt::format("the path has more than {} links", path_links_max)));
   if (at.name.empty() && split_path(at.rest).first.empty())
     at.name = link.name;
   const auto reader = std::make_shared<entry_reader>(source_of(at.places.back().root), link, 0);

@@ -111,22 +111,30 @@ expected<entry, explained> parse_line(std::string_view line, store_kind store) {
   return parsed;
 }
 
+unexpected<explained> invalid_listing(const std::string& why) {
+  return unexpected(explained{"the listing of the folder is invalid: " + why});
+}
+
+expected<entry, explained> parse_listed(std::string_view line, store_kind store) {
+  auto listed = parse_line(line, store);
+  if (!listed)
+    return invalid_listing(listed.error().text);
+  if ((listed->size == 0) != (listed->hash == digest{}) ||
+      (listed->is_folder() && (listed->size < listing_head.size() || listed->size > listing_size_max)))
+    return invalid_listing(fmt::format("\"{}\" cannot have this size", listed->name));
+  return listed;
+}
+
 expected<std::vector<entry>, explained> parse_listing(std::string_view text, store_kind store) {
-  const auto invalid = [](const std::string& why) {
-    return unexpected(explained{"the listing of the folder is invalid: " + why});
-  };
   if (!text.starts_with(listing_head) || !text.ends_with('\n') || text.size() > listing_size_max)
-    return invalid("it lacks its first line or its last newline, or has more than 4 MiB");
+    return invalid_listing("it lacks its first line or its last newline, or has more than 4 MiB");
   std::vector<entry> entries;
   for (text.remove_prefix(listing_head.size()); !text.empty();) {
-    auto next = parse_line(take_until(text, '\n'), store);
+    auto next = parse_listed(take_until(text, '\n'), store);
     if (!next)
-      return invalid(next.error().text);
+      return unexpected(next.error());
     if (!entries.empty() && entries.back().name >= next->name)
-      return invalid(fmt::format("\"{}\" occurs twice, or in the wrong order", next->name));
-    if ((next->size == 0) != (next->hash == digest{}) ||
-        (next->is_folder() && (next->size < listing_head.size() || next->size > listing_size_max)))
-      return invalid(fmt::format("\"{}\" cannot have this size", next->name));
+      return invalid_listing(fmt::format("\"{}\" occurs twice, or in the wrong order", next->name));
     entries.push_back(*std::move(next));
   }
   return entries;

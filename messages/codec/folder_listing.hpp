@@ -19,6 +19,7 @@ constexpr std::size_t levels_max = 64; ///< folders within each other, with the 
 constexpr std::uint64_t entries_max = 1'000'000;
 constexpr std::size_t entry_name_max = 255;  ///< bytes
 constexpr std::size_t link_size_max = 4'095; ///< Bytes of a target, as in Linux.
+constexpr std::size_t path_links_max = 16;   ///< A reader follows so many links on one path.
 
 enum class store_kind : std::uint8_t { blocks, overlay };
 
@@ -57,6 +58,10 @@ expected<void, explained> check_name(std::string_view name);
 std::string line_of(const entry& listed, store_kind store);
 /// `line` has no newline. The address may be `-`.
 expected<entry, explained> parse_line(std::string_view line, store_kind store);
+
+/// Like parse_line(), but the line must also have the address and the size of a stored entry.
+expected<entry, explained> parse_listed(std::string_view line, store_kind store);
+unexpected<explained> invalid_listing(const std::string& why);
 
 /// Accepts only the one spelling of a listing, with safe names in the right order.
 expected<std::vector<entry>, explained> parse_listing(std::string_view text, store_kind store);

@@ -52,6 +52,7 @@ struct http_request {
   /// The client is a process on this machine, of the server's user or of root. Only a server with
   /// listener_options::tells_users finds that out.
   bool is_own_user = false;
+  std::string raw_query = {}; ///< The query as the server has got it, with its question mark.
 
   /// The value of the first field of that name, or "".
   std::string_view header(std::string_view field) const { return find(headers, field); }

@@ -3,6 +3,8 @@
 
 #include "actors/store/key_file.hpp"
 #include "messages/codec/utf8.hpp"
+#include "node/api/gateway.hpp"
+#include "node/catalog.hpp"
 #include "node/config/check_config.hpp"
 #include "node/config/default_folder.hpp"
 #include "node/config/insurer_mark.hpp"
@@ -130,6 +132,12 @@ std::vector<explained> check_start(const node_config& config, const std::vector<
     note(port->check_hidden({config.data, config.key, config.api_key}));
   if (config.api != "off" && !config.api_certificate.empty())
     note(transport::server_certificate::load(config.api_certificate, config.api_key));
+  if (linked_catalog().gateway != nullptr && config.gateway != "off" && !config.gateway.empty()) {
+    const auto with = gateway::options_of(config);
+    note(linked_catalog().check_gateway(with.rules));
+    if (!with.certificate.empty() || !with.key.empty())
+      note(transport::server_certificate::load(with.certificate, with.key));
+  }
   return problems;
 }
 

@@ -41,6 +41,12 @@ struct node_config {
   std::vector<std::string> observers = {};
   /// A domain with a wildcard record, below which the gateway gives each site a host; "" = only localhost
   std::string gateway_domain = {};
+  /// These three are the other fields of folders::gateway_rules.
+  std::vector<std::string> gateway_sites = {};
+  std::vector<std::string> gateway_blocked = {};
+  bool gateway_serves_all = false;
+  std::string gateway_certificate = {}; ///< PEM file; empty = no TLS
+  std::string gateway_key = {};
 
   // [peers]
   bool introductions = true;          ///< tell peers about each other, and dial peers learnt this way

@@ -80,6 +80,11 @@ std::vector<node_setting> http_settings() {
      one("trust_local_users",
          "let all users of this machine look into the node, and use an API that has no token"),
      &node_config::trust_local_users},
+  };
+}
+
+std::vector<node_setting> gateway_settings() {
+  return {
     {"node.gateway",
      one("gateway", "host:port at which browsers can read folders and feeds; off: none")
        .with_flag("HOST:PORT"),
@@ -87,6 +92,20 @@ std::vector<node_setting> http_settings() {
     {"node.gateway_domain",
      one("gateway_domain", "domain whose subdomains all lead to the gateway, so that each site gets a host"),
      &node_config::gateway_domain},
+    {"node.gateway_sites",
+     one("gateway_sites", "sites that other machines get without a pin: ADDRESS, feed:ID or DOMAIN=feed:ID"),
+     &node_config::gateway_sites},
+    {"node.gateway_blocked", one("gateway_blocked", "addresses and feeds that the gateway serves to nobody"),
+     &node_config::gateway_blocked},
+    {"node.gateway_serves_all",
+     one("gateway_serves_all",
+         "let other machines read all that the node can find, and make it download that"),
+     &node_config::gateway_serves_all},
+    {"node.gateway_certificate",
+     one("gateway_certificate", "PEM file with the gateway's certificates; empty: no TLS").as_path(),
+     &node_config::gateway_certificate},
+    {"node.gateway_key", one("gateway_key", "PEM file with the key of gateway_certificate").as_path(),
+     &node_config::gateway_key},
   };
 }
 
@@ -234,8 +253,8 @@ const std::vector<node_setting>& table() {
   static const std::vector<node_setting> all = [] {
     std::vector<node_setting> made;
     const auto defaults = default_config();
-    for (const auto& section : {node_settings(), http_settings(), process_settings(), peer_settings(),
-                                relay_settings(), transport_settings()})
+    for (const auto& section : {node_settings(), http_settings(), gateway_settings(), process_settings(),
+                                peer_settings(), relay_settings(), transport_settings()})
       for (auto each : section) {
         if (!is_offered(each.key))
           continue;

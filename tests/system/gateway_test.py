@@ -118,6 +118,15 @@ class Gateway(WithNodes):
         page = ask(self.gateway, f"/{output(self.publisher, 'put', source, *self.store)}/").body
         expect((page.count(b"<a "), b"3 more entries" in page), (2_000, True))
 
+    def test_each_name_of_a_large_folder_is_found_and_no_other(self) -> None:
+        names = [f"{number:04}{'x' * 200}" for number in range(0, 1_200, 2)]
+        source = self.folder("large", {name: name[:4].encode() for name in names})
+        address = output(self.publisher, "put", source, *self.store)
+        for name in names[::7] + names[-1:]:
+            expect(ask(self.gateway, f"/{address}/{name}")[:2], (200, name[:4].encode()))
+        for name in ("!", "z", *(f"{number:04}" for number in range(1, 1_200, 38))):
+            expect(ask(self.gateway, f"/{address}/{name}").status, 404)
+
     def test_it_only_reads_and_has_no_api(self) -> None:
         for method in ("POST", "PUT", "DELETE", "PATCH"):
             expect(self.get("/index.html", method=method).status, 405)

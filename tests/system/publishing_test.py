@@ -98,7 +98,7 @@ class OverlayLinks(Links):
 class Sites(WithNodes):
     def start_gateway(self, *settings: str) -> None:
         self.publisher = self.node("publisher")
-        settings += ("TROUPE_NODE_GATEWAY_DOMAIN=sites.example",)
+        settings += ("TROUPE_NODE_GATEWAY_DOMAIN=sites.example", "TROUPE_NODE_GATEWAY_SERVES_ALL=true")
         self.server = self.node("server", "--gateway", "127.0.0.1:0", peers=[self.publisher], settings=settings)
         self.gateway = self.server.wait_for_line(r"\[GATEWAY\] .*?(127\.0\.0\.1:\d+)")
 
@@ -137,6 +137,40 @@ class Sites(WithNodes):
         for path in ("/users/j.doe", "/gone.js"):
             expect(ask(self.gateway, path, host | {"Range": "bytes=1-"})[:2], (404, b"sorry"))
 
+    def test_a_page_wins_over_a_folder_of_its_name_and_a_query_stays_as_it_is(self) -> None:
+        self.start_gateway()
+        pages = ("index.html", "about.html", "blog.html", "blog/first.html", "docs.html", "docs/index.html", "a/b.html")
+        address = output(self.publisher, "put", self.folder("site", {name: name.encode() for name in pages}))
+        query = "?a=%7e+b&c=&&d=/e;f"
+        for start, host in ((f"/{address}", {}), ("", self.host_of(address))):
+            for path, page in (("/blog", "blog"), ("/blog/first", "blog/first"), ("/docs/", "docs/index")):
+                expect(ask(self.gateway, start + path, host)[:2], (200, f"{page}.html".encode()))
+            for path, target in (("/about/", "../about"), ("/blog/", "../blog"), ("/a", "./a/")):
+                expect(ask(self.gateway, start + path + query, host).headers["Location"], target + query)
+        moved = ask(self.gateway, f"/{address}/{query}", {"Host": "localhost"} | NAVIGATION)
+        self.assertTrue(moved.headers["Location"].endswith(f".localhost/{query}"))
+
+    def test_a_single_file_keeps_its_type(self) -> None:
+        self.start_gateway()
+        source = self.folder("site", {"my page.html": b"<p>hello", ".env": b"secret"})
+        told = report(self.publisher, "publish", source / "my page.html", "home")
+        for path, host in ((f"/{told['link']}/", {}), ("/", self.host_of(told["link"]))):
+            page = ask(self.gateway, path, host)
+            expect((page.body, page.headers["Content-Type"]), (b"<p>hello", "text/html"))
+        expect(content(self.server, told["link"]), b"<p>hello")
+        expect([each["name"] for each in report(self.server, "ls", told["address"])["entries"]], ["my page.html"])
+
+    def test_publish_refuses_links_that_no_reader_could_follow(self) -> None:
+        publisher = self.node("publisher")
+        source = self.folder("site", {"index.html": b"home", ".hidden": b"left out"})
+        (self.work / "outside").write_bytes(b"text")
+        for target, why in (("../outside", "leads out of the folder"), (".hidden", "leads nowhere")):
+            (source / "link").unlink(missing_ok=True)
+            (source / "link").symlink_to(target)
+            self.assertIn(f"link is a link that {why}", refusal(publisher, "publish", source, "home", "--copies=0"))
+        expect(output(publisher, "feed", "ls"), "")
+        command(publisher, "publish", source, "home", "--copies=0", "--follow-links")
+
     def test_the_oldest_sites_give_way_in_a_full_cache(self) -> None:
         self.start_gateway("TROUPE_BLOCKS_QUOTA_MB=8")
         pinned = output(self.server, "put", typed=noise(MIB))
@@ -149,7 +183,10 @@ class Sites(WithNodes):
         publisher = self.node("publisher", "--gateway", "127.0.0.1:0")
         port = publisher.wait_for_line(r"\[GATEWAY\] .*?127\.0\.0\.1:(\d+)")
         self.assertIn("is empty", refusal(publisher, "publish", self.folder("site", {}), "home"))
-        link = report(publisher, "publish", self.folder("site", {"index.html": b"first"}), "home", code=3)["link"]
+        source = self.folder("site", {"index.html": b"first"})
+        self.assertIn(b"the link has not moved", command(publisher, "publish", source, "home", code=3).stderr)
+        expect(output(publisher, "feed", "ls"), "")
+        link = report(publisher, "publish", source, "home", "--copies", "0")["link"]
         self.assertRegex(link, rf"^http://localhost:{port}/feed:[0-9a-f]{{64}}/$")
         friend = self.node("friend", peers=[publisher])
         expect(output(publisher, "publish", self.folder("site", {"index.html": b"second"}), "home"), link)
@@ -176,6 +213,17 @@ class Damage(WithNodes):
         stored = bytearray(segment.read_bytes())
         stored[stored.index(text)] ^= 1
         segment.write_bytes(stored)
+
+    def test_a_log_that_is_cut_short_after_a_clean_stop_is_reported(self) -> None:
+        for name, store in (("files", BLOCKS), ("chunks", (*OVERLAY, "--pin"))):
+            holder = self.node(name)
+            for seed in range(4):
+                output(holder, "put", *store, typed=noise(500_000, seed))
+            holder.process.terminate()
+            expect(holder.process.wait(), 0)
+            (segment,) = Path(self.work, name, name).glob("log/*.seg")
+            os.truncate(segment, segment.stat().st_size // 2)
+            command(self.node(name), "check", code=1)
 
     def test_a_damaged_block_costs_no_other_and_check_reports_it_until_a_peer_has_it(self) -> None:
         data, holder = noise(MIB), self.node("holder")

@@ -43,6 +43,7 @@ struct slow_store {
     return number;
   }
   void settle() {}
+  expected<void, store::store_errc> sync_all() { return {}; }
   expected<bool, store::store_errc> tidy(std::uint64_t) { return false; }
   std::string broken_invariant() const { return {}; }
 

@@ -123,12 +123,13 @@ std::string link_to(const api_options& options, const std::string& id) {
   const auto told = boost::json::parse(*answer).as_object();
   auto base = text_in(told, "url");
   const auto port = base.substr(base.rfind(':'));
+  const std::string scheme = base.starts_with("https:") ? "https://" : "http://";
   // Only under these two names does the site get a host of its own.
   if (const auto domain = text_in(told, "domain"); !domain.empty())
-    base = "http://" + domain + (port == ":80" ? "" : port);
-  else if (base == "http://127.0.0.1" + port || base == "http://0.0.0.0" + port ||
-           base.starts_with("http://[::"))
-    base = "http://localhost" + port;
+    base = scheme + domain + (port == (scheme == "http://" ? ":80" : ":443") ? "" : port);
+  else if (base == scheme + "127.0.0.1" + port || base == scheme + "0.0.0.0" + port ||
+           base.starts_with(scheme + "[::"))
+    base = scheme + "localhost" + port;
   return fmt::format("{}/feed:{}/", base, id);
 }
 
@@ -143,17 +144,25 @@ int run_publish(const publish_options& options) {
   if (std::error_code unknown; std::filesystem::is_empty(options.file, unknown))
     return fail("publish", printable(options.file) + " is empty");
   feed_options update{{options}, options.topic, "", options.copies};
+  std::string address;
   const auto stored =
-    put_and_await(options, [&](const std::string& address, const std::string&) { update.text = address; });
-  if (stored != exit_ok && stored != exit_partial)
+    put_and_await(options, [&](const std::string& told, const std::string&) { address = told; });
+  if (stored == exit_partial)
+    complain(
+      "publish: the link has not moved, as the new version lacks copies (connect a full node with room "
+      "and publish again, or add --copies 0 to rely on this node alone)");
+  if (stored != exit_ok)
     return stored;
-  const auto updated = put_update(update, [&](boost::json::object told) {
+  update.text = address;
+  // The name of a single file gives it its type. The slash keeps a blank at the end of that name.
+  if (std::error_code unknown; std::filesystem::is_regular_file(options.file, unknown))
+    update.text += "/" + std::filesystem::path{options.file}.filename().string() + "/";
+  return put_update(update, [&](boost::json::object told) {
     const auto link = link_to(options, text_in(told, "id"));
-    told["address"] = update.text;
+    told["address"] = address;
     told["link"] = link;
     std::cout << (options.json ? boost::json::serialize(told) : link) << '\n';
   });
-  return updated == exit_ok ? stored : updated;
 }
 
 std::string content_in(const boost::json::object& update) {
@@ -245,7 +254,7 @@ int run_feed_follow(const feed_options& options) {
 void add_publish(CLI::App& app, std::function<int()>& chosen) {
   const auto options = std::make_shared<publish_options>();
   options->in_overlay = true;
-  options->needs_entries = true;
+  options->is_site = true;
   auto* const publish = app.add_subcommand(
     "publish", "put a folder on the network under a link that stays the same, and print the link");
   add_api_options(*publish, *options);

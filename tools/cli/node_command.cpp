@@ -100,18 +100,19 @@ void say_ready(const node& running) {
   tell_service_manager(state);
 }
 
-void reload(const config_options& options, node_config& current, node& running, console& out) {
+void reload(const config_options& options, node_config& current, node& running, const gateway& sites,
+            console& out) {
   const auto now = std::chrono::steady_clock::now().time_since_epoch();
   tell_service_manager(fmt::format("RELOADING=1\nMONOTONIC_USEC={}",
                                    std::chrono::duration_cast<std::chrono::microseconds>(now).count()));
-  reload_settings(options, current, running, out);
+  reload_settings(options, current, running, sites, out);
   say_ready(running);
 }
 
 expected<gateway, explained> start_gateway(const node& running, const node_config& config, auto& out) {
   if (config.gateway == "off" || config.gateway.empty())
     return gateway{};
-  auto started = gateway::start(running, config.gateway, config.gateway_domain);
+  auto started = gateway::start(running, gateway::options_of(config));
   if (started)
     out.say("[GATEWAY] " + started->url());
   return started;
@@ -209,7 +210,8 @@ expected<int, explained> run(const config_options& options, const node_config& c
                            }};
   std::optional<signal_watch> hangups;
   if (reloads)
-    hangups.emplace(SIGHUP, [&, current = config]() mutable { reload(options, current, running, *out); });
+    hangups.emplace(SIGHUP,
+                    [&, current = config]() mutable { reload(options, current, running, *sites, *out); });
   say_ready(running);
   if (const auto limit = watchdog_limit())
     running.watch(*limit / 2, [] { tell_service_manager("WATCHDOG=1"); });

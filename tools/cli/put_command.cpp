@@ -45,9 +45,9 @@ expected<put_source, explained> open_source(const content_options& options, cons
       names += (names.empty() ? "" : ", ") + printable(path.string());
   };
   const bool takes_secrets = options.takes_secrets || options.only_hash; // which sends nothing
-  auto from =
-    put_source::open(file, store_of(options),
-                     {options.follows_links, options.excluded, note, options.takes_hidden, takes_secrets});
+  auto from = put_source::open(
+    file, store_of(options),
+    {options.follows_links, options.excluded, note, options.takes_hidden, takes_secrets, options.is_site});
   if (left_out > named_max)
     names += fmt::format(" and {} more", left_out - named_max);
   if (left_out > 0)
@@ -259,7 +259,7 @@ int put_and_await(const content_options& given,
   auto from = open_source(options, file.string());
   if (!from)
     return fail("put", from.error().text);
-  if (options.needs_entries && from->is_empty_folder())
+  if (options.is_site && from->is_empty_folder())
     return fail("put", printable(options.file) + " is empty without the entries that are left out");
   if (from->is_folder() && !(options.name.empty() && options.type.empty()))
     return usage_error("put", "a folder has no --name or --type");

@@ -9,7 +9,7 @@ namespace troupe::cli {
 struct content_options : file_options {
   bool takes_hidden = false;
   bool takes_secrets = false;
-  bool needs_entries = false; ///< A folder of which nothing is left is refused.
+  bool is_site = false; ///< See directory_options. A folder of which nothing is left is refused, too.
 };
 
 int run_put(const content_options& options);

@@ -23,7 +23,7 @@ expected<put_source, explained> put_source::open(const std::string& name, folder
   const auto shown = name.empty() ? "standard input" : name;
   if (!made.from_ || ::fstat(made.from_.get(), &made.known_) != 0)
     return unexpected(explained{fmt::format("{} cannot be read: {}", shown, std::strerror(errno))});
-  if (S_ISDIR(made.known_.st_mode)) {
+  if (S_ISDIR(made.known_.st_mode) || (how.is_site && S_ISREG(made.known_.st_mode) && !name.empty())) {
     if (name.empty())
       return unexpected(explained{shown + " is a folder: give its name"});
     const auto pack = folders::pack_of_directory(made.name_ = name, made.store_ = store, how);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/cli/reload.hpp"
 
+#include "node/catalog.hpp"
 #include "node/config/check_config.hpp"
 #include "node/config/network_settings.hpp"
 #include "node/config/peer_access.hpp"
@@ -10,7 +11,8 @@
 
 namespace troupe::cli {
 
-void reload_settings(const config_options& options, node_config& current, node& running, console& out) {
+void reload_settings(const config_options& options, node_config& current, node& running, const gateway& sites,
+                     console& out) {
   const auto say = [&running](log_level level, const std::string& what) {
     running.links().context.line(level, "[CONFIG] " + what);
   };
@@ -22,11 +24,17 @@ void reload_settings(const config_options& options, node_config& current, node& 
   }
   const auto& wanted = loaded->config;
   const auto announced = announced_addresses(wanted);
+  auto rules = gateway::options_of(wanted).rules;
+  rules.domain = current.gateway_domain;
   const auto applied =
     announced
       .and_then([&](const auto&) { return read_observers(wanted.observers); }) // before any change
-      .and_then([&](const auto&) { return running.set_access(wanted.allow, wanted.deny); })
-      .and_then([&] { return running.set_observers(wanted.observers); });
+      .and_then([&](const auto&) {
+        return sites.url().empty() ? expected<void, explained>{} : linked_catalog().check_gateway(rules);
+      })
+      .and_then([&] { return running.set_access(wanted.allow, wanted.deny); })
+      .and_then([&] { return running.set_observers(wanted.observers); })
+      .and_then([&] { return sites.set_rules(running, rules); });
   if (!applied)
     return say(log_level::error, "nothing is changed: " + applied.error().text);
   running.set_announced(*announced);
@@ -34,6 +42,9 @@ void reload_settings(const config_options& options, node_config& current, node& 
   current.allow = wanted.allow;
   current.deny = wanted.deny;
   current.observers = wanted.observers;
+  current.gateway_sites = wanted.gateway_sites;
+  current.gateway_blocked = wanted.gateway_blocked;
+  current.gateway_serves_all = wanted.gateway_serves_all;
   current.log = wanted.log;
   current.peers = wanted.peers;
   out.set_level(parse_log_level(current.log));

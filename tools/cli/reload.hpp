@@ -2,15 +2,17 @@
 // Reads the settings of a running node again.
 #pragma once
 
+#include "node/api/gateway.hpp"
 #include "node/console/console.hpp"
 #include "node/node.hpp"
 #include "tools/cli/commands.hpp"
 
 namespace troupe::cli {
 
-/// Applies the log level, the peers, the announced addresses and who may connect. Logs which other settings
-/// need a restart. If the settings are invalid, logs why and changes nothing. `current` are those that the
-/// node runs with.
-void reload_settings(const config_options& options, node_config& current, node& running, console& out);
+/// Applies the log level, the peers, the announced addresses, who may connect, and what the gateway serves.
+/// Logs which other settings need a restart. If the settings are invalid, logs why and changes nothing.
+/// `current` are those that the node runs with.
+void reload_settings(const config_options& options, node_config& current, node& running, const gateway& sites,
+                     console& out);
 
 } // namespace troupe::cli

@@ -269,6 +269,7 @@ void http_connection::header_read() {
   asked_.is_own_user = is_own_user_;
   asked_.name = std::move(target->name);
   asked_.raw_path = std::move(target->raw_path);
+  asked_.raw_query = std::move(target->raw_query);
   asked_.headers.reserve(8);
   for (const auto& field : request) {
     std::string name{view(field.name_string())};

@@ -46,6 +46,7 @@ std::optional<request_target> parse_target(std::string_view target) {
   parts.path = path->empty() ? "/" : std::move(*path);
   parts.name = decoded_path(escaped_path.substr(escaped_path.rfind('/') + 1), "/").value_or("");
   parts.raw_path = escaped_path;
+  parts.raw_query = target.substr(end);
   if (end < target.size())
     parts.query = form_fields(target.substr(end + 1));
   return parts;

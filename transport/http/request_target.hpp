@@ -13,6 +13,7 @@ struct request_target {
   http_fields query = {};
   std::string name = {};     ///< as in http_request
   std::string raw_path = {}; ///< likewise
+  std::string raw_query = {};
 };
 
 /// Nothing if it is malformed. `*` has itself as its path.

@@ -57,8 +57,8 @@ store_result<> bin_ledger::set_depth(std::size_t depth) {
   return depth_ == before ? store_result<>{} : save();
 }
 
-store_result<> bin_ledger::sync() {
-  const auto done = values_.sync(store::sync_scope::log);
+store_result<> bin_ledger::sync(store::sync_scope what) {
+  const auto done = values_.sync(what);
   if (!done && done.error() == store::store_errc::record_damaged)
     return note_loss().and_then([&] { return done; });
   return done;

@@ -28,7 +28,7 @@ public:
   store_result<> note_loss(std::bitset<bin_count> bins = 1U << (bin_count - 1));
   store_result<> set_depth(std::size_t depth);
   /// Makes all writes to the value store durable. Notes a loss if that finds damage.
-  store_result<> sync();
+  store_result<> sync(store::sync_scope what = store::sync_scope::log);
 
   std::uint64_t epoch() const { return epoch_; }
   const bin_numbers& newest() const { return newest_; }

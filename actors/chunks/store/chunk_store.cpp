@@ -463,8 +463,7 @@ store_result<bool> chunk_store::tidy(std::uint64_t wall_ms) {
       .and_then([&](auto) { return values_->size() < before ? ledger_.note_loss() : store_result<>{}; })
       .and_then([&] { return groups_.check_pins(); })
       .and_then([&] { return feed_pins_.sweep(); })
-      .and_then([&] { return sync(); })
-      .and_then([&] { return values_->sync(); });
+      .and_then([&] { return sync_all(); });
   const auto freed = values_->compact(); // in any case, as the rest may need room on the disk
   return done || (freed && *freed) ? freed : unexpected(done.error());
 }

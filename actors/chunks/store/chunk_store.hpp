@@ -155,6 +155,7 @@ public:
     return values_->compact(thoroughly || values_->room(store::writer::peer) == 0);
   }
   store_result<> sync() { return ledger_.sync(); }
+  store_result<> sync_all() { return ledger_.sync(store::sync_scope::all); }
   void settle();
   store_result<bool> tidy(std::uint64_t wall_ms);
   std::string broken_invariant();

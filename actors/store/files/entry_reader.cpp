@@ -16,9 +16,10 @@ unexpected<folder_problem> unreadable(const http_body& body, const explained& wh
 
 } // namespace
 
-entry_reader::entry_reader(const file_source& from, const entry& file, std::uint64_t first)
-  : body_(from.open(file.hash, first, file.size - first + 1)), // one more byte shows a file that is longer
-    left_(file.size - first) {}
+entry_reader::entry_reader(const file_source& from, const entry& file, std::uint64_t first,
+                           std::uint64_t needed)
+  // One more byte shows a file that is longer.
+  : body_(from.open(file.hash, first, std::min(needed, file.size - first) + 1)), left_(file.size - first) {}
 
 void entry_reader::fill(std::size_t size_min, std::function<void()> done) {
   is_filling_ = true;

@@ -27,7 +27,9 @@ class entry_reader : public std::enable_shared_from_this<entry_reader> {
 public:
   using piece = expected<std::string, folder_problem>;
 
-  entry_reader(const file_source& from, const entry& file, std::uint64_t first);
+  /// `needed`: the reader will be asked for no more bytes than these.
+  entry_reader(const file_source& from, const entry& file, std::uint64_t first,
+               std::uint64_t needed = ~std::uint64_t{0});
 
   /// Reads so many bytes, or the rest. Then it calls `done`, unless the reader is destroyed before.
   void fill(std::size_t size_min, std::function<void()> done);

@@ -7,9 +7,11 @@
 //   actor_name
 //   settle()             called before and after each order, for example to undo abandoned uploads
 //   tidy(wall_ms)        called each minute, soon after a full disk, and again at once while it returns true
+//   sync_all()           called when the node stops; the next start notices a loss by the synced index
 //   broken_invariant()   empty if all is well
 #pragma once
 
+#include "actors/runtime/shell/error.hpp"
 #include "actors/runtime/shell/mailbox_round.hpp"
 #include "actors/runtime/shell/promise.hpp"
 #include "actors/runtime/shell/supervisor.hpp"
@@ -144,6 +146,13 @@ public:
     return has_more;
   }
 
+  void sync_all() {
+    with_store([&](Store& store) {
+      if (const auto done = store.sync_all(); !done)
+        log(describe(done.error()));
+    });
+  }
+
 private:
   void with_store(const auto& work) {
     const std::scoped_lock lock{home_->guard};
@@ -203,6 +212,12 @@ private:
   static typename inside::behavior_type run(self_ptr<inside, keeper<Store>> self, node_context context,
                                             const std::shared_ptr<home<Store>>& from, std::uint64_t number) {
     self->state.open(from, context, number);
+    self->set_exit_handler([self](caf::exit_msg& told) {
+      if (told.reason == caf::exit_reason::user_shutdown)
+        self->state.sync_all();
+      if (failed(told.reason))
+        self->quit(told.reason);
+    });
     const auto tidy_after = [self](duration pause, tidy_store order) {
       send_after(self, handle<takes<tidy_store>>{self}, pause, order);
     };

@@ -34,6 +34,7 @@ struct text_store {
   void settle() {
     uploads.sweep([this](const std::string& text) { undone += text; });
   }
+  expected<void, store_errc> sync_all() { return {}; }
   expected<bool, store_errc> tidy(std::uint64_t) {
     ++tidied;
     return false;

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// A page is a stretch of a folder's listing. The lines are sorted, so a binary search over the pages finds a
+// name without the rest of the listing. Pure. See docs/protocols/folders.md, "Finding an entry".
+#pragma once
+
+#include "messages/codec/folder_listing.hpp"
+
+namespace troupe::folders {
+
+/// Has the lines that begin in its stretch. Only the last page of a listing can have none.
+class listing_page {
+public:
+  static constexpr std::uint64_t stretch = 32'768;
+
+  /// The bytes that parse() needs, if the listing has them. They include the newline before the first line,
+  /// and the end of the last one.
+  static std::uint64_t first_byte(std::uint64_t number) { return number == 0 ? 0 : (number * stretch) - 1; }
+  static constexpr std::size_t bytes_needed = stretch + 512;
+  static std::uint64_t count_in(std::uint64_t listing_size) { return (listing_size + stretch - 1) / stretch; }
+
+  /// Checks the names and their order. Addresses take long to decode, so only find() looks at them.
+  static expected<listing_page, explained> parse(std::string_view text, std::uint64_t number);
+
+  /// Whether an entry of this name would be on an earlier page, or on a later one.
+  bool begins_after(std::string_view name) const { return lines_.empty() || name < name_in(lines_.front()); }
+  bool ends_before(std::string_view name) const { return !lines_.empty() && name_in(lines_.back()) < name; }
+  expected<std::optional<entry>, explained> find(std::string_view name, store_kind store) const;
+
+private:
+  /// Offsets in `text_`.
+  struct line {
+    std::size_t start;
+    std::size_t name;
+    std::size_t end;
+  };
+  std::string_view name_in(const line& at) const {
+    return std::string_view{text_}.substr(at.name, at.end - at.name);
+  }
+
+  std::string text_;
+  std::vector<line> lines_;
+};
+
+} // namespace troupe::folders

@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// What an operator lets the gateway serve (docs/reference/files.md, "The gateway"). A site is an address, or
+// feed:ID.
+#pragma once
+
+#include <string>
+#include <vector>
+
+namespace troupe::folders {
+
+struct gateway_rules {
+  /// Each site has a host name below `localhost`, and below this domain unless it is empty.
+  std::string domain = {};
+  /// Other machines get these sites, and those that the node has put, published or pinned. With DOMAIN=SITE,
+  /// the site is also served under that host name.
+  std::vector<std::string> sites = {};
+  std::vector<std::string> blocked = {}; ///< Nobody gets these sites, not even within another folder.
+  bool serves_all = false;               ///< Other machines get all that the node can find.
+};
+
+} // namespace troupe::folders
