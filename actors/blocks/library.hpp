@@ -115,12 +115,12 @@ public:
   /// The parts that were found damaged since the last call.
   std::vector<std::pair<digest, std::uint32_t>> take_damaged() { return std::exchange(damaged_, {}); }
   expected<void, blocks_errc> sync();
+  expected<void, blocks_errc> sync_all() { return sync(); }
   void settle() {
     in_->require_intact_index();
     uploads_.sweep([](const file_writer&) {});
   }
   /// Deletes expired files, and frees the space of one segment.
-  expected<void, blocks_errc> sync_all() { return sync(); }
   expected<bool, blocks_errc> tidy(std::uint64_t wall_ms);
   std::string broken_invariant();
 

@@ -57,7 +57,7 @@ struct visit {
   bool has_own_host;
   /// Links in a page only work below a slash. This target is relative, so it also fits behind a proxy.
   std::string with_slash;
-  std::string without_slash; ///< likewise, for a path that ends with a slash
+  std::string without_slash; ///< likewise; empty unless the client has sent a slash at the end
   http_reply reply;
 
   // `root` is an address, which a path may follow.
@@ -102,7 +102,7 @@ private:
   void serve_page_or(const std::string& root, const std::function<void()>& otherwise) const {
     const bool has_slash = path.ends_with('/');
     const auto bare = path.substr(0, path.size() - (has_slash ? 1 : 0));
-    if (bare.empty() || bare.ends_with('/') || !may_be_page())
+    if (bare.empty() || bare.ends_with('/') || (has_slash && without_slash.empty()) || !may_be_page())
       return otherwise();
     of.resolve(root + bare + ".html", [=, *this](const expected<place, folder_problem>& page) {
       if (page ? page->found.is_folder() : page.error().is_absent)
@@ -214,7 +214,7 @@ void serve_site(const tree& of, const site_lists& lists, const http_request& ask
                      path.substr(site.size()),
                      host.site.has_value(),
                      "./" + last_name + "/" + asked.raw_query,
-                     "../" + last_name + asked.raw_query,
+                     raw.ends_with('/') ? "../" + last_name + asked.raw_query : "",
                      reply};
   when_admitted(of, lists, asked, *name, reply, [wanted, name] {
     name->is_feed ? wanted.serve_feed(name->address.hash) : wanted.serve(name->text());

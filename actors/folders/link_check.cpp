@@ -13,12 +13,13 @@ expected<void, explained> check_link(const link_map& entries, const std::filesys
     const auto name = std::move(rest.front());
     rest.pop_front();
     if (name.is_absolute() || (name == ".." && here.empty()))
-      return unexpected(explained{"leads out of the folder"});
+      return unexpected(explained{"leads out of the folder (--follow-links stores what it leads to)"});
     if (name.empty() || name == ".")
       continue;
     const auto found = entries.find(here / name);
     if (!is_in_folder || (name != ".." && found == entries.end()))
-      return unexpected(explained{"leads nowhere, or to an entry that is left out"});
+      return unexpected(
+        explained{"leads nowhere, or to an entry that is left out (remove it, or use --exclude)"});
     if (name == "..") {
       here = here.parent_path();
     } else if (found->second.kind != entry_kind::link) {

@@ -198,7 +198,7 @@ struct directory_scan {
       if (const auto works =
             one.kind == entry_kind::link ? check_link(entries, path) : expected<void, explained>{};
           !works)
-        refuse(path, "is a link that " + works.error().text + " (--follow-links stores what it leads to)");
+        refuse(path, "is a link that " + works.error().text);
   }
 };
 

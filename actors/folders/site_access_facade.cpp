@@ -41,7 +41,9 @@ void when_admitted(const tree& of, const site_lists& lists, const http_request& 
   const auto hash = site.address.hash;
   if (of.is_blocked(hash))
     return reply(http_error(410, blocked_text));
-  if (lists.serves_all || lists.listed.contains(site.text()) || is_from_this_machine(asked))
+  // A gateway with listed sites is public, perhaps through a proxy that no header gives away.
+  const bool is_local = lists.listed.empty() && is_from_this_machine(asked);
+  if (lists.serves_all || is_local || lists.listed.contains(site.text()))
     return then();
   const auto refuse = [reply] {
     reply(http_error(403, "this gateway only serves what its operator has put, published or pinned, or has "

@@ -60,7 +60,7 @@ expected<site_lists, explained> site_lists::of(const gateway_rules& rules) {
     if (!site)
       return bad_entry(
         "gateway_blocked", entry,
-        "is not ADDRESS or feed:ID (`troupe stat ADDRESS/PATH` tells the address of an entry)");
+        "is not ADDRESS or feed:ID (`troupe ls --json ADDRESS` tells the addresses of entries)");
     made.blocked.insert(site->address.hash);
   }
   return made;

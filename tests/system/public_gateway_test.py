@@ -72,6 +72,8 @@ class PublicGateway(WithNodes):
         self.start_server(sites=[f"WWW.Example.org = {feed}/", f"fixed.example={address}"])
         expect(ask(self.gateway, "/bad/page", {"Host": "www.example.org:8080"})[:2], (200, b"bad"))
         expect(self.status(f"/{feed}/"), 200)
+        unlisted = output(self.publisher, "put", self.site)
+        expect(self.status(f"/{unlisted}/", {"Host": "localhost"}), 403)
         fixed = ask(self.gateway, "/", {"Host": "fixed.example"})
         expect((fixed.body, fixed.headers["Cache-Control"]), (b"other", "no-cache"))
 
@@ -79,7 +81,7 @@ class PublicGateway(WithNodes):
         (self.site / "link.html").symlink_to("bad/page.html")
         told = report(self.publisher, "publish", self.site, "home", "--copies", "0")
         feed, root = told["link"], told["address"]
-        bad = report(self.publisher, "stat", f"{root}/bad")["address"]
+        bad = report(self.publisher, "ls", f"{root}/bad")["address"]
         self.start_server()
         paths = [f"/{bad}/page.html", f"/{root}/bad/page.html", f"/{feed}//bad/./page", f"/{feed}/link.html"]
         expect([self.status(path, {}) for path in paths], [200] * 4)
@@ -111,7 +113,7 @@ class PublicGateway(WithNodes):
             ({"sites": ["www.example.org"]}, "is not ADDRESS, feed:ID or DOMAIN=feed:ID"),
             ({"sites": [f"https://example.org={site}"]}, "must have only a domain"),
             ({"sites": [f"a.example={site}", "a.example=" + "2" * 64]}, "another site has already"),
-            ({"blocked": [f"{site}/page.html"]}, "troupe stat"),
+            ({"blocked": [f"{site}/page.html"]}, "troupe ls"),
             ({"certificate": "gone.pem", "key": "gone.key"}, "gone.pem"),
         ]
         for settings, why in mistakes:

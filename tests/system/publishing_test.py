@@ -147,6 +147,7 @@ class Sites(WithNodes):
                 expect(ask(self.gateway, start + path, host)[:2], (200, f"{page}.html".encode()))
             for path, target in (("/about/", "../about"), ("/blog/", "../blog"), ("/a", "./a/")):
                 expect(ask(self.gateway, start + path + query, host).headers["Location"], target + query)
+        expect(ask(self.gateway, f"/{address}/about%2F").status, 404)
         moved = ask(self.gateway, f"/{address}/{query}", {"Host": "localhost"} | NAVIGATION)
         self.assertTrue(moved.headers["Location"].endswith(f".localhost/{query}"))
 
@@ -159,6 +160,10 @@ class Sites(WithNodes):
             expect((page.body, page.headers["Content-Type"]), (b"<p>hello", "text/html"))
         expect(content(self.server, told["link"]), b"<p>hello")
         expect([each["name"] for each in report(self.server, "ls", told["address"])["entries"]], ["my page.html"])
+        expect(report(self.publisher, "stat", told["link"])["address"], told["address"])
+        command(self.publisher, "rm", told["link"])
+        self.assertNotIn(told["address"], output(self.publisher, "ls"))
+        command(self.publisher, "publish", source / ".env", "hidden")
 
     def test_publish_refuses_links_that_no_reader_could_follow(self) -> None:
         publisher = self.node("publisher")

@@ -149,6 +149,9 @@ expected<file_place, explained> resolve_place(const api_options& options, const 
     return place_of(path);
   return ask_path(options, path).and_then([&](const std::string& told) -> expected<file_place, explained> {
     const auto about = json::parse(told).as_object();
+    // A feed may lead to an entry of a folder, but the overlay keeps that folder as a whole.
+    if (const auto root = place_of(text_in(about, "root")); !path.contains('/') && root && root->in_overlay)
+      return root;
     if (about.at("address").is_null())
       return unexpected(explained{path + " is empty, so nothing of it is stored"});
     return place_of(text_in(about, "address"));

@@ -247,6 +247,8 @@ int put_and_await(const content_options& given,
                   const std::function<void(const std::string& address, const std::string& line)>& print) {
   auto options = given;
   options.in_overlay = given.in_overlay || given.copies || given.parity > 0 || !given.insure.empty();
+  if (std::error_code unknown; given.is_site && std::filesystem::is_regular_file(given.file, unknown))
+    options.takes_hidden = true; // The user has named this file.
   if (options.pin && !options.in_overlay)
     return usage_error("put",
                        "--pin requires --overlay (the block store keeps each file that is put anyway)");

@@ -21,7 +21,7 @@ TEST_CASE("link check: follows links as a reader does", "[unit][folders]") {
   for (const auto* target : {"../page", "top/a/./top//page", "..", "../a/"})
     CHECK(problem_of(target).empty());
   for (const auto* target : {"/etc/hosts", "../../site/page", "top/../page"})
-    CHECK(problem_of(target) == "leads out of the folder");
+    CHECK(problem_of(target).starts_with("leads out of the folder"));
   for (const auto* target : {"page", "../page/..", "../gone/../page"})
     CHECK(problem_of(target).starts_with("leads nowhere"));
   CHECK(problem_of("link") == "leads through too many links");
