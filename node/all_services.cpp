@@ -46,10 +46,8 @@ const catalog& linked_catalog() {
     .peers = standard_peer_layer,
     .agreement = [](const known_data_type& type) { return agreement::agreement_service(nullptr, type); },
     .further_routes = routes_of_files,
-    .gateway =
-      [](const service_host& of, const folders::gateway_rules& rules) {
-        return folders::gateway_handler(folders::tree{of}, rules);
-      },
+    .gateway = [](const service_host& of,
+                  const gateway_rules& rules) { return folders::gateway_handler(folders::tree{of}, rules); },
     .check_gateway = folders::check_rules,
     .take_cluster_call = cluster::take_service_call};
   return all;

@@ -34,9 +34,8 @@ struct catalog {
   service (*agreement)(const known_data_type& type) = nullptr;
   std::vector<route_group> (*further_routes)(const service_host& of) = nullptr;
   /// Makes the handler that serves folders and feeds to browsers.
-  expected<http_handler, explained> (*gateway)(const service_host& of,
-                                               const folders::gateway_rules& rules) = nullptr;
-  expected<void, explained> (*check_gateway)(const folders::gateway_rules& rules) = nullptr;
+  expected<http_handler, explained> (*gateway)(const service_host& of, const gateway_rules& rules) = nullptr;
+  expected<void, explained> (*check_gateway)(const gateway_rules& rules) = nullptr;
   /// Begins a call from another process of a cluster that is meant for a service, such as an upload. Returns
   /// false, and never calls `done`, if no service takes such a call.
   bool (*take_cluster_call)(const service_host& on, const wire::ClusterCall& what,

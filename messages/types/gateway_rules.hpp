@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::folders {
+namespace troupe {
 
 struct gateway_rules {
   /// Each site has a host name below `localhost`, and below this domain unless it is empty.
@@ -18,4 +18,4 @@ struct gateway_rules {
   bool serves_all = false;               ///< Other machines get all that the node can find.
 };
 
-} // namespace troupe::folders
+} // namespace troupe

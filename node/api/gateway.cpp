@@ -21,8 +21,7 @@ gateway::options gateway::options_of(const node_config& config) {
           config.gateway_key};
 }
 
-expected<void, explained> gateway::set_rules(const service_host& on,
-                                             const folders::gateway_rules& rules) const {
+expected<void, explained> gateway::set_rules(const service_host& on, const gateway_rules& rules) const {
   if (!handler_)
     return {};
   return linked_catalog().gateway(on, rules).map(

@@ -18,7 +18,7 @@ class gateway {
 public:
   struct options {
     std::string address; ///< host:port. Port 0 chooses a free one.
-    folders::gateway_rules rules = {};
+    gateway_rules rules = {};
     std::string certificate = {}; ///< With this PEM file and its key, the gateway speaks TLS.
     std::string key = {};
   };
@@ -32,7 +32,7 @@ public:
   }
 
   /// The new rules hold from the next request on. After an error, the old ones stay. Any thread.
-  expected<void, explained> set_rules(const service_host& on, const folders::gateway_rules& rules) const;
+  expected<void, explained> set_rules(const service_host& on, const gateway_rules& rules) const;
   const std::string& url() const { return url_; }
 
 private:

@@ -41,7 +41,7 @@ struct node_config {
   std::vector<std::string> observers = {};
   /// A domain with a wildcard record, below which the gateway gives each site a host; "" = only localhost
   std::string gateway_domain = {};
-  /// These three are the other fields of folders::gateway_rules.
+  /// These three are the other fields of gateway_rules.
   std::vector<std::string> gateway_sites = {};
   std::vector<std::string> gateway_blocked = {};
   bool gateway_serves_all = false;

@@ -35,7 +35,8 @@ def services_in(program):
 
 def ports_of(pid):
     """The TCP and UDP ports on which a process listens."""
-    sockets = {link.readlink().name for link in Path(f"/proc/{pid}/fd").iterdir()}
+    # Unlike readlink(), resolve() does not fail for a descriptor that the process has just closed.
+    sockets = {link.resolve().name for link in Path(f"/proc/{pid}/fd").iterdir()}
     ports = set()
     for table in ("tcp", "tcp6", "udp", "udp6"):
         path = Path(f"/proc/{pid}/net/{table}")
