@@ -9,7 +9,7 @@
 namespace troupe::folders {
 namespace {
 
-/// A proxy on this machine connects from loopback, too, but passes on the public host or names its client.
+/// A proxy on this machine connects from loopback, too. Most pass on the public host or name their client.
 bool is_from_this_machine(const http_request& asked) {
   const auto is_loopback = [](std::string_view ip) {
     return ip == "::1" || ip == "[::1]" || ip.starts_with("::ffff:127.") ||
@@ -30,7 +30,8 @@ auto if_kept(const http_reply& reply, auto test, const std::function<void()>& th
   return [=](const auto& result) {
     if (!result && result.error().status != 404)
       return reply(http_error(result.error().status, result.error().text));
-    result&& test(*result) ? then() : otherwise();
+    const bool is_kept = result && test(*result);
+    is_kept ? then() : otherwise();
   };
 }
 
