@@ -97,8 +97,8 @@ private:
     return media_type_of(bare.substr(bare.rfind('/') + 1)) == unknown_media_type;
   }
 
-  /// Serves PATH.html if the site has that file. The links of such a page only work without a slash behind
-  /// it.
+  /// Serves PATH.html if the site has that file. A request for PATH/ is redirected to PATH, as the page's
+  /// relative links would break otherwise.
   void serve_page_or(const std::string& root, const std::function<void()>& otherwise) const {
     const bool has_slash = path.ends_with('/');
     const auto bare = path.substr(0, path.size() - (has_slash ? 1 : 0));

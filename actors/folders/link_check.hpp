@@ -11,7 +11,7 @@ namespace troupe::folders {
 
 struct mapped_entry {
   entry_kind kind = entry_kind::file;
-  std::string target; ///< of a link
+  std::string target; ///< Only a link has a target.
 };
 /// All entries of a folder, by their paths within it.
 using link_map = std::map<std::filesystem::path, mapped_entry>;

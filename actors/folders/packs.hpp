@@ -26,8 +26,8 @@ struct directory_options {
   bool takes_hidden = false;
   /// Also packs private keys and data directories, which are refused otherwise.
   bool takes_secrets = false;
-  /// Refuses links that lead to no entry of the pack. The path may then be a file, which becomes the only
-  /// entry.
+  /// For a site, each symbolic link must lead to an entry of the pack. A site may also be a single file,
+  /// which is then packed as a folder with that one entry.
   bool is_site = false;
 };
 

@@ -24,7 +24,8 @@ bool is_from_this_machine(const http_request& asked) {
           host.ends_with(".localhost"));
 }
 
-/// Makes a callback that calls `then` if the result passes the test, and else `otherwise`.
+/// Makes the callback for a store's answer. It calls `then` if `test` finds the site there, and `otherwise`
+/// if not. An error other than 404 goes to the client.
 auto if_kept(const http_reply& reply, auto test, const std::function<void()>& then,
              const std::function<void()>& otherwise) {
   return [=](const auto& result) {
@@ -42,7 +43,7 @@ void when_admitted(const tree& of, const site_lists& lists, const http_request& 
   const auto hash = site.address.hash;
   if (of.is_blocked(hash))
     return reply(http_error(410, blocked_text));
-  // A gateway with listed sites is public, perhaps through a proxy that no header gives away.
+  // A gateway with listed sites counts as public, as a visitor behind a proxy can look like a local client.
   const bool is_local = lists.listed.empty() && is_from_this_machine(asked);
   if (lists.serves_all || is_local || lists.listed.contains(site.text()))
     return then();

@@ -14,7 +14,7 @@ unexpected<explained> bad_entry(std::string_view setting, std::string_view entry
   return unexpected(explained{fmt::format("node.{}: \"{}\" {}", setting, printable(entry, shown_max), why)});
 }
 
-/// Also takes a site as `troupe publish` prints it, with a slash at its end.
+/// Parses a site from the settings. A slash at the end is ignored, as users copy the site from a link.
 std::optional<site_name> site_in(std::string_view entry) {
   const auto text = typed::trimmed(entry);
   return site_name::parse(text.substr(0, text.find_last_not_of('/') + 1));

@@ -59,7 +59,7 @@ std::string line_of(const entry& listed, store_kind store);
 /// `line` has no newline. The address may be `-`.
 expected<entry, explained> parse_line(std::string_view line, store_kind store);
 
-/// Like parse_line(), but the line must also have the address and the size of a stored entry.
+/// Parses a line of a stored listing. Unlike parse_line(), it checks that the size fits the address and kind.
 expected<entry, explained> parse_listed(std::string_view line, store_kind store);
 unexpected<explained> invalid_listing(const std::string& why);
 

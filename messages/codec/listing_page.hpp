@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A page is a stretch of a folder's listing. The lines are sorted, so a binary search over the pages finds a
-// name without the rest of the listing. Pure. See docs/protocols/folders.md, "Finding an entry".
+// Cuts a folder's listing into pages. The lines are sorted by name, so a binary search finds an entry by
+// reading only a few pages. Pure. See docs/protocols/folders.md, "Finding an entry".
 #pragma once
 
 #include "messages/codec/folder_listing.hpp"
 
 namespace troupe::folders {
 
-/// Has the lines that begin in its stretch. Only the last page of a listing can have none.
+/// Page n holds the lines that begin in the n-th 32 KiB of a listing. Only the last page can be empty.
 class listing_page {
 public:
   static constexpr std::uint64_t stretch = 32'768;

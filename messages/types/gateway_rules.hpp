@@ -9,7 +9,7 @@
 namespace troupe {
 
 struct gateway_rules {
-  /// Each site has a host name below `localhost`, and below this domain unless it is empty.
+  /// The gateway serves each site at LABEL.localhost. If a domain is given, it also serves LABEL.DOMAIN.
   std::string domain = {};
   /// Other machines get these sites, and those that the node has put, published or pinned. With DOMAIN=SITE,
   /// the site is also served under that host name.

@@ -9,7 +9,7 @@
 
 namespace troupe::cli {
 
-/// Applies the log level, the peers, the announced addresses, who may connect, and what the gateway serves.
+/// Applies the settings for the log level, the peers, the announced addresses, access, and the gateway.
 /// Logs which other settings need a restart. If the settings are invalid, logs why and changes nothing.
 /// `current` are those that the node runs with.
 void reload_settings(const config_options& options, node_config& current, node& running, const gateway& sites,
