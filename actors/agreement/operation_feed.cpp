@@ -18,14 +18,15 @@ namespace {
 constexpr std::size_t feed_operations_max = 512;
 constexpr std::size_t feed_bytes_max = 256U << 10U;
 
-/// The text is the start of the group's id, and then `_PEER.SLOTS.OPERATIONS.MARK` for each source. No URL,
-/// header or shell needs these characters quoted.
+/// The text is the start of the group's id, and then `_PEER.SLOTS.OPERATIONS.MARK.START` for each source.
+/// No URL, header or shell needs these characters quoted.
 class feed_position {
 public:
   struct place {
     std::uint64_t slots = 0;      ///< The reader has seen these slots whole.
     std::uint32_t operations = 0; ///< It has seen so many of the next slot.
     std::uint32_t mark = 0;       ///< mark_of() the last slot that it has begun, or 0
+    std::uint32_t start = 0;      ///< start_of() that slot if its source has served it, or 0
     std::string source = {};      ///< in base58, which is slow to make
   };
 
@@ -51,8 +52,8 @@ public:
     auto made = group_;
     for (const auto& [source, one] : places_)
       if (one.slots > 0 || one.operations > 0)
-        fmt::format_to(std::back_inserter(made), "_{}.{}.{}.{}", one.source, one.slots, one.operations,
-                       one.mark);
+        fmt::format_to(std::back_inserter(made), "_{}.{}.{}.{}.{}", one.source, one.slots, one.operations,
+                       one.mark, one.start);
     return made;
   }
 
@@ -63,12 +64,12 @@ private:
       return std::from_chars(digits.data(), end, into) == std::from_chars_result{end, {}};
     };
     const auto fields = text | std::views::split('.') | std::ranges::to<std::vector<std::string>>();
-    if (fields.size() != 4)
+    if (fields.size() != 5)
       return false;
     const auto source = parse_peer_id(fields[0]);
     return source && places_.size() < delivered_max && !places_.contains(*source) &&
            is_number(fields[1], of(*source).slots) && is_number(fields[2], of(*source).operations) &&
-           is_number(fields[3], of(*source).mark);
+           is_number(fields[3], of(*source).mark) && is_number(fields[4], of(*source).start);
   }
 
   std::string group_;
@@ -91,6 +92,12 @@ std::uint32_t mark_of(const certificate* slot) {
   return slot == nullptr ? 0 : unpacker{byte_view{slot->header.payload_digest}.first(4)}.u32();
 }
 
+/// Tells in which start this node has issued that slot of its own. 0 if the node has noted no start.
+std::uint32_t start_of(const replica_memory& memory, std::uint64_t sequence) {
+  const auto later = memory.starts.upper_bound(sequence);
+  return later == memory.starts.begin() ? 0 : static_cast<std::uint32_t>(std::prev(later)->second);
+}
+
 /// Whether the reader has seen other operations than this node has. A group of one member uses its slots
 /// again after a restore, and the reader would skip them.
 bool is_of_other_history(feed_position& now, const replica_memory& memory, const peer_id& self) {
@@ -98,6 +105,8 @@ bool is_of_other_history(feed_position& now, const replica_memory& memory, const
     return now.of(source).slots + (now.of(source).operations > 0 ? 1 : 0);
   };
   if (!self.empty() && last_begun(self) > memory.of(self).last_locked())
+    return true;
+  if (!self.empty() && now.of(self).start != 0 && now.of(self).start != start_of(memory, last_begun(self)))
     return true;
   return std::ranges::any_of(memory.sources | std::views::keys, [&](const peer_id& source) {
     const auto known =
@@ -133,14 +142,15 @@ void add_missed(operation_page& to, feed_position& now, const replica_memory& me
     if (const auto last = next ? next->header.sequence - 1 : known.delivered(); last > place.slots) {
       to.missed.push_back({source, place.slots + 1, last});
       place.slots = last;
-      place.mark = 0;
+      place.mark = place.start = 0;
       place.operations = 0;
     }
   }
 }
 
 /// The sources take turns, so that a busy one holds up no other.
-void add_operations(operation_page& to, feed_position& now, const replica_memory& memory) {
+void add_operations(operation_page& to, feed_position& now, const replica_memory& memory,
+                    const peer_id& self) {
   std::size_t size = 0;
   for (bool has_more = true;
        has_more && to.operations.size() < feed_operations_max && size < feed_bytes_max;) {
@@ -150,6 +160,7 @@ void add_operations(operation_page& to, feed_position& now, const replica_memory
       const auto next = read < known.delivered() ? next_certificate(memory, source, read + 1) : nullptr;
       if (!next || next->header.sequence != read + 1)
         continue;
+      now.of(source).start = source == self ? start_of(memory, read + 1) : 0;
       add_slot(to, now, *next, *memory.value);
       size += next->payload.size();
       has_more = true;
@@ -170,6 +181,7 @@ expected<operation_page, brb_errc> operations_after(const replica_memory& memory
     for (const auto& [source, last] : memory.delivered()) {
       now.of(source).slots = last;
       now.of(source).mark = mark_of(next_certificate(memory, source, last).get());
+      now.of(source).start = source == self ? start_of(memory, last) : 0;
     }
     page.value = memory.value->read();
   } else if (position != from_start && !now.read(position)) {
@@ -178,7 +190,7 @@ expected<operation_page, brb_errc> operations_after(const replica_memory& memory
   if (is_of_other_history(now, memory, self))
     return unexpected(brb_errc::bad_position);
   add_missed(page, now, memory);
-  add_operations(page, now, memory);
+  add_operations(page, now, memory, self);
   page.position = now.text();
   return page;
 }

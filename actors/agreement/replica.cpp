@@ -65,9 +65,7 @@ void replica::on_packet(const peer_id& from, const packet& what) {
                [&](const state_request& one) { state_transfer_.on_request(from, one); },
                [&](const state_page& one) { state_transfer_.on_part(from, one); },
                [&](const equivocation& one) { accusations_.on_evidence(from, one); },
-               [&](const lock_query& one) {
-                 one.gen == retired_notice ? presence_.on_retired(from) : lock_export_.on_query(from, one);
-               },
+               [&](const lock_query& one) { on_lock_query(from, one); },
                [&](const lock_answer_ptr& one) { on_locks(from, one); },
                [&](const ids_query& one) {
                  if (!operations_.refuses_ids())
@@ -137,8 +135,19 @@ void replica::on_page(const peer_id& from, const anti_entropy_page& page) {
   });
 }
 
+void replica::on_lock_query(const peer_id& from, const lock_query& what) {
+  if (what.gen == retired_notice)
+    presence_.on_retired(from);
+  else if (is_first_hand(what.gen))
+    lock_denials_.on_query(from, what);
+  else
+    lock_export_.on_query(from, what);
+}
+
 void replica::on_locks(const peer_id& from, const lock_answer_ptr& what) {
-  if (what->source == self_)
+  if (is_first_hand(what->gen))
+    lock_denials_.on_answer(from, *what);
+  else if (what->source == self_)
     last_slot_.on_answer(from, what);
   else if (what->gen == own_slots_query)
     settlement_.on_answer(from, *what);
@@ -216,6 +225,7 @@ void replica::on_progress(const peer_id& source) {
   lock_export_.on_progress(source);
   if (view_.predecessors.empty())
     return;
+  lock_denials_.on_progress(source);
   settlement_.on_progress();
   // The keys of one member wait for each other.
   for (const auto& keys : {view_.earlier_keys(source), view_.later_keys(source)})
@@ -235,6 +245,7 @@ void replica::on_group_changed() {
   anti_entropy_.on_members_changed();
   if (memory_.lost)
     return;
+  lock_denials_.on_members_changed();
   lock_import_.on_members_changed();
   last_slot_.on_members_changed();
   settlement_.on_members_changed();

@@ -15,6 +15,7 @@
 #include "actors/agreement/group/presence.hpp"
 #include "actors/agreement/operation_feed.hpp"
 #include "actors/agreement/sync/last_slot.hpp"
+#include "actors/agreement/sync/lock_denials.hpp"
 #include "actors/agreement/sync/lock_export.hpp"
 #include "actors/agreement/sync/page_server.hpp"
 #include "actors/agreement/sync/totality.hpp"
@@ -65,6 +66,7 @@ private:
   void on_fragment(const peer_id& from, const fragment_ptr& what);
   void on_vector(const peer_id& from, const delivered_message& what);
   void on_page(const peer_id& from, const anti_entropy_page& page);
+  void on_lock_query(const peer_id& from, const lock_query& what);
   void on_locks(const peer_id& from, const lock_answer_ptr& what);
   void tell_readers(const packet& what);
   void on_progress(const peer_id& source);
@@ -85,6 +87,7 @@ private:
   fragments fragments_{*this};
   locks locks_{*this, ledger_, lock_import_};
   lock_export lock_export_{*this, lock_import_, locks_};
+  lock_denials lock_denials_{*this, lock_import_};
   settlement settlement_{*this, lock_import_, locks_};
   id_handover id_handover_{*this, presence_.connected()};
   deliveries deliveries_{*this, ledger_, locks_, fragments_};

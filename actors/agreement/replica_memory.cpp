@@ -56,6 +56,7 @@ struct recall {
     // A second settlement could finish a slot of the old key whose ids the handover has left out.
     memory.has_settled = memory.has_settled || !part.is_last;
   }
+  void operator()(const started_promise& start) const { memory.starts[start.sequence] = start.at_ms; }
   void operator()(const retired_promise&) const { memory.members.view.has_lost_promises = true; }
   void operator()(const covered_promise&) const {} // only matters if the checkpoint is lost: recovery.cpp
 };

@@ -28,6 +28,7 @@ struct source_memory {
   std::map<std::uint64_t, send_ptr> locks;  ///< of slots that are not delivered
   std::optional<lock_answer> imported;      ///< the locks of earlier members (sync/lock_import.hpp)
   generation answered;                      ///< we lock no new slot under an older generation
+  bool has_void_imports = false;            ///< No imported lock has a certificate (sync/lock_denials.hpp).
 
   std::uint64_t delivered() const { return forgotten + certificates.size(); }
   std::uint64_t last_locked() const { return locks.empty() ? delivered() : locks.rbegin()->first; }
@@ -82,6 +83,7 @@ public:
   std::map<peer_id, equivocation> evidence; ///< by source
   std::map<peer_id, source_memory> sources;
   operation_ids ids;
+  std::map<std::uint64_t, std::uint64_t> starts; ///< each started_promise: the time by the sequence number
   bool has_last_slot_quorum = false; ///< A quorum has told this node its last slot (sync/last_slot.hpp).
   bool has_settled = false;          ///< The key before ours has no open slot (broadcast/settlement.hpp).
   bool awaits_ids = false; ///< The key before ours is about to tell its ids (broadcast/id_handover.hpp).

@@ -17,6 +17,7 @@ constexpr std::uint8_t lock_promise_kind = 4;
 constexpr std::uint8_t covered_promise_kind = 9;
 constexpr std::uint8_t named_promise_kind = 11;
 constexpr std::uint8_t inherited_promise_kind = 13;
+constexpr std::uint8_t started_promise_kind = 14;
 constexpr std::size_t named_head = 8 + 8 + 8; ///< three numbers before the ids (little endian)
 
 void put(bytes& out, std::uint64_t value) {
@@ -190,6 +191,12 @@ struct encoder {
   bytes operator()(const inherited_promise& what) const {
     return seal_promise(inherited_promise_kind, named(what));
   }
+  bytes operator()(const started_promise& what) const {
+    bytes body;
+    put(body, what.sequence);
+    put(body, what.at_ms);
+    return seal_promise(started_promise_kind, body);
+  }
 };
 
 slot_name slot_of(const wire::OperationHeader& header) {
@@ -266,6 +273,10 @@ expected<promise, errc> decode_promise(byte_view record, std::string_view networ
     return promise{retired_promise{}};
   case inherited_promise_kind:
     return read_named<inherited_promise>(body);
+  case started_promise_kind:
+    if (body.size() != 16)
+      return unexpected(errc::malformed);
+    return promise{started_promise{get(body), get(byte_view{body}.subspan(8))}};
   default:
     return unexpected(errc::bad_record);
   }

@@ -81,9 +81,17 @@ struct inherited_promise {
 /// This node has lost a promise that other members know. From this record on, the node signs nothing.
 struct retired_promise {};
 
-using promise = std::variant<forced_promise, own_vote_promise, decided_promise, lock_promise, delivered_promise,
-                             equivocation_promise, imported_promise, answered_promise, covered_promise,
-                             approved_promise, named_promise, retired_promise, inherited_promise>;
+/// The first slot that the only member of a group issues after a start. No other member could tell this node
+/// that it has started from a backup, so the time tells the slots of two starts apart.
+struct started_promise {
+  std::uint64_t sequence = 0;
+  std::uint64_t at_ms = 0; ///< since 1970
+};
+
+using promise =
+  std::variant<forced_promise, own_vote_promise, decided_promise, lock_promise, delivered_promise,
+               equivocation_promise, imported_promise, answered_promise, covered_promise, approved_promise,
+               named_promise, retired_promise, inherited_promise, started_promise>;
 
 /// Effect: the promise is stored. The shell keeps it so that a restarted actor gets it back.
 struct remember {

@@ -70,6 +70,9 @@ troupe_mutation(new_key_opens_again SOURCE actors/agreement/types/accounts_outlo
 troupe_mutation(old_key_not_settled SOURCE actors/agreement/broadcast/locks.cpp
   EXPRESSION "!has_settled_before(source, memory_, imports_)" BECOMES "false"
   UNIT_TEST "new key: gets no echo*")
+troupe_mutation(few_deny_a_slot SOURCE actors/agreement/sync/lock_denials.cpp
+  EXPRESSION "witnesses(members.size())" BECOMES "2"
+  UNIT_TEST "new key: does without*")
 troupe_mutation(inheritance_counts_twice SOURCE actors/agreement/types/accounts_outlook.cpp
   STATEMENT "left += of_.at(earlier.from).balance" BECOMES "left += 2 * of_.at(earlier.from).balance"
   UNIT_TEST "new key: keeps the account*")

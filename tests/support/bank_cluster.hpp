@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Four founders that keep accounts of 100 in a group with approval, and further nodes that may become new
+// Founders that keep accounts of 100 in a group with approval, and further nodes that may become new
 // keys.
 #pragma once
 
@@ -17,8 +17,9 @@ struct bank_cluster {
     return type;
   }
 
-  explicit bank_cluster(std::size_t nodes = 6, std::uint64_t seed = 1) : cluster(nodes, 4, seed, rules()) {
-    for (std::size_t founder = 0; founder < 4; ++founder)
+  explicit bank_cluster(std::size_t nodes = 6, std::uint64_t seed = 1, std::size_t founders = 4)
+    : cluster(nodes, founders, seed, rules()) {
+    for (std::size_t founder = 0; founder < founders; ++founder)
       cluster[founder].execute("open", 100);
     cluster.run();
   }

@@ -36,6 +36,14 @@ bool would_outgrow_proofs(const replica_memory& memory, const peer_id& newcomer)
   });
 }
 
+signature_lists possible_seals(std::string_view network, const checkpoint& proof, const membership::view& now,
+                               const peer_id& from) {
+  auto lists = former_seals(network, proof, proof.what.gen, now, from);
+  if (auto checks = seals_to_verify(network, proof, *now.members_of(proof.what.gen)))
+    lists.insert(lists.begin(), *std::move(checks));
+  return lists;
+}
+
 void verify_any(outbox& out, signature_lists lists, std::function<void(bool valid)> then) {
   if (lists.empty())
     return then(false);

@@ -35,6 +35,10 @@ signature_lists former_seals(std::string_view network, const Proof& proof, gener
   return all;
 }
 
+/// The signatures to verify for the present members of the checkpoint's generation, and then former_seals().
+signature_lists possible_seals(std::string_view network, const checkpoint& proof, const membership::view& now,
+                               const peer_id& from);
+
 /// Why a proof is refused that no list has verified. After a repair, a member that sends it need not have
 /// lied.
 inline brb_errc false_quorum(const membership::view& now, generation gen, const peer_id& from) {

@@ -50,7 +50,7 @@ void locks::on_request(const peer_id& from, const send_ptr& what) {
 
 std::optional<brb_errc> locks::check_request(const peer_id& from, const send_message& what,
                                              const slot* known) const {
-  if (!view_.members_of(what.gen))
+  if (!view_.members_of(what.gen) || what.header.gen > what.gen)
     return brb_errc::message_from_different_generation;
   if (!view_.is_member(from, what.gen))
     return brb_errc::source_is_not_voting_member;

@@ -268,6 +268,8 @@ void operations::cut_batch() {
     return;
 
   issued_ = sequence;
+  if (view_.voters().size() == 1 && !std::exchange(has_noted_start_, true))
+    journal_.write(started_promise{sequence, options_.wall_ms()});
   if (!names.empty())
     journal_.write(memory_.ids.promise_for(sequence, std::move(names)));
   memory_.members.freeze(*view_.group);

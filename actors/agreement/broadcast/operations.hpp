@@ -108,6 +108,7 @@ private:
   time_point last_cut_{};
   std::map<peer_id, delivered_vector> told_; ///< by member, while this node is none
   bool has_taken_over_ = false;
+  bool has_noted_start_ = false;
   bool has_unchecked_ids_ = false;   ///< Some were queued before this node knew those of its old key.
   bool overflowed_ = false;          ///< the last batch had no room for the bytes of all commands
   membership::view_ptr shared_view_; ///< a copy for instances, which run on other threads

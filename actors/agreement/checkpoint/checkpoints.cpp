@@ -10,7 +10,22 @@ checkpoints::checkpoints(const replica_part& shared)
   : replica_part(shared), wake_(out_, [this] { on_progress(); }) {}
 
 bool checkpoints::is_newer(const delivered_vector& vector) const {
-  return covers(vector, memory_.checkpoint.delivered()) && !covers(memory_.checkpoint.delivered(), vector);
+  return covers(vector, memory_.checkpoint.delivered()) &&
+         (is_spoiled() || !covers(memory_.checkpoint.delivered(), vector));
+}
+
+/// After `untrust`, a newcomer may not accept the signers of our checkpoint. An idle group makes no later
+/// one.
+void checkpoints::look_for_spoiled_proof() {
+  const auto base = memory_.checkpoint.proof;
+  const std::pair now{base, view_.repair_log.size()};
+  if (!base || !view_.was_repaired(base->what.gen) || !view_.is_member(self_) ||
+      std::exchange(looked_at_, now) == now)
+    return;
+  verify_any(out_, possible_seals(options_.network, *base, view_, self_), [this, base](bool is_valid) {
+    spoiled_ = is_valid ? nullptr : base;
+    on_progress();
+  });
 }
 
 void checkpoints::on_delivered(const certificate& slot) {
@@ -29,13 +44,16 @@ void checkpoints::on_progress() {
   if (options_.checkpoint_every == 0 || memory_.lost)
     return;
   const auto now = out_.now();
-  if (!first_delivery_ && memory_.since_checkpoint() > 0)
+  look_for_spoiled_proof();
+  if (!first_delivery_ && (memory_.since_checkpoint() > 0 || is_spoiled()))
     first_delivery_ = now;
   install_if_reached();
   auto next = time_point::max();
   std::erase_if(proposers_, [this](const auto& one) { return !view_.is_member(one.first); });
   for (auto& [member, one] : proposers_) {
-    if (one.waiting && !is_newer(one.waiting->delivered))
+    // The proposer may still have a spoiled proof of the vector that we have renewed.
+    if (one.waiting && !is_newer(one.waiting->delivered) &&
+        (view_.repair_log.empty() || one.waiting->delivered != memory_.checkpoint.delivered()))
       one.waiting.reset();
     if (!one.waiting || !memory_.has_delivered(one.waiting->delivered))
       continue;

@@ -44,6 +44,8 @@ private:
   };
 
   bool is_newer(const delivered_vector& vector) const;
+  bool is_spoiled() const { return spoiled_ && spoiled_ == memory_.checkpoint.proof; }
+  void look_for_spoiled_proof();
   std::optional<time_point> own_turn() const;
   std::optional<checkpoint_statement> statement_at(const delivered_vector& vector, generation gen);
   void propose();
@@ -62,6 +64,8 @@ private:
   std::map<peer_id, proposer> proposers_; ///< members only
   std::size_t verifying_ = 0;
   checkpoint_ptr proven_; ///< not stored yet, as we have not delivered all of it
+  std::pair<checkpoint_ptr, std::size_t> looked_at_; ///< our proof, and the number of repairs then
+  checkpoint_ptr spoiled_;                           ///< our proof, if a newcomer would refuse it
   bool saving_ = false;
   bool has_yielded_ = false; ///< to another proposer, since the last checkpoint
   timer wake_;

@@ -63,12 +63,9 @@ void state_transfer::on_offer(const peer_id& from, const checkpoint_ptr& what) {
   const auto* members = view_.members_of(what->what.gen);
   if (busy_ || !is_useful(*what) || !check_group(from, what->what.group) || !members)
     return;
-  const auto checks = seals_to_verify(options_.network, *what, *members);
-  auto lists = former_seals(options_.network, *what, what->what.gen, view_, from);
-  if (checks)
-    lists.insert(lists.begin(), *checks);
+  auto lists = possible_seals(options_.network, *what, view_, from);
   if (lists.empty())
-    return out_.refuse(from, checks.error());
+    return out_.refuse(from, seals_to_verify(options_.network, *what, *members).error());
   busy_ = true;
   verify_any(out_, std::move(lists), [=, this](bool valid) {
     busy_ = valid;

@@ -99,20 +99,30 @@ TEST_CASE_METHOD(group, "feed: refuses what is no position of this group", "[uni
 
 TEST_CASE("feed: refuses a position whose operations a restore has undone", "[unit][brb]") {
   agreement_cluster cluster{1, 1};
+  std::uint64_t now_ms = 0;
+  cluster.configure([&](auto& options) { options.wall_ms = [&] { return ++now_ms; }; });
+  const auto after = [&](std::string_view position) {
+    return operations_after(cluster[0].memory(), position, cluster[0].id);
+  };
   const auto add = [&](std::uint64_t number) {
     cluster[0].execute("add", number);
     cluster.run();
-    return operations_after(cluster[0].memory(), from_now).value().position;
+    return after(from_now).value().position;
   };
   const auto before_backup = add(1);
   const auto backup = cluster[0].driver().records;
   const auto after_backup = add(2);
+  const auto after_equal_slot = add(4);
+  cluster.restart(0);
+  add(5);
+  CHECK(after(after_equal_slot).value().operations.size() == 1);
   cluster[0].driver().records = backup;
   cluster.restart(0);
   add(3);
   add(4);
   CHECK(operations_after(cluster[0].memory(), after_backup).error() == brb_errc::bad_position);
-  CHECK(operations_after(cluster[0].memory(), before_backup).value().operations.size() == 2);
+  CHECK(after(after_equal_slot).error() == brb_errc::bad_position);
+  CHECK(after(before_backup).value().operations.size() == 2);
 }
 
 TEST_CASE_METHOD(group, "reader: follows only through a member that lists it, and signs nothing",

@@ -98,6 +98,40 @@ TEST_CASE_METHOD(bank, "new key: finishes the slots that only one member holds",
   CHECK(run(4, transfer(2, 30)).empty());
 }
 
+TEST_CASE("new key: does without a withheld slot only if that slot can have no certificate", "[unit][brb]") {
+  bank_cluster bank{8, 1, 7};
+  auto& cluster = bank.cluster;
+  const bool has_quorum = GENERATE(false, true);
+  const auto is_holder = [&](const peer_id& who) {
+    return has_quorum ? who != actor_number(5) && who != actor_number(6) : who == actor_number(1);
+  };
+  cluster.lose = [&](const peer_id& from, const peer_id& to, const packet&) {
+    return from != actor_number(3) || !is_holder(to);
+  };
+  CHECK(bank.run(3, bank_cluster::transfer(0, 60)) == "no answer");
+  cluster[3].alive = false;
+
+  // No holder gives the payload to the new key, and each import has the answer of member 1.
+  bool is_importing = true;
+  cluster.lose = [&](const peer_id& from, const peer_id& to, const packet& what) {
+    return (to == actor_number(7) && std::holds_alternative<send_ptr>(what)) ||
+           (is_importing && from == actor_number(5) && std::holds_alternative<lock_answer_ptr>(what));
+  };
+  for (const auto member : {0U, 1U, 2U, 4U, 5U, 6U})
+    CHECK(cluster[member].replace(3, 7).empty());
+  bank.settle();
+  REQUIRE(cluster[7].memory().of(actor_number(3)).imported->locks.size() == 1);
+  CHECK_FALSE(cluster[7].memory().has_settled);
+  is_importing = false;
+  bank.settle();
+  CHECK(cluster[5].memory().of(actor_number(3)).has_void_imports == !has_quorum);
+  CHECK(cluster[7].memory().has_settled == !has_quorum);
+
+  cluster.lose = nullptr;
+  bank.settle();
+  CHECK(bank.run(7, bank_cluster::transfer(2, 100)) == (has_quorum ? "InsufficientFunds" : ""));
+}
+
 TEST_CASE_METHOD(bank, "new key: gets no echo while the old one has an open slot", "[unit][brb]") {
   cluster.lose = all_of_kind<echo_message>;
   CHECK(run(3, transfer(0, 100)) == "no answer");

@@ -130,8 +130,11 @@ TEST_CASE("repairs: trust does not grow a group beyond what its proofs can show"
 
 TEST_CASE("repairs: a newcomer gets a checkpoint for what untrust has made unverifiable", "[unit][brb]") {
   agreement_cluster cluster{6, 3};
+  const bool is_idle = GENERATE(false, true); // Then the only checkpoint is from before the repairs.
+  cluster.configure([&](auto& options) { options.checkpoint_every = is_idle ? 1 : 0; });
   cluster[0].execute("add", 1);
   cluster.run();
+  REQUIRE((cluster[0].memory().checkpoint.proof != nullptr) == is_idle);
   for (const std::size_t member : {0U, 1U, 2U})
     for (const std::size_t newcomer : {3U, 4U})
       CHECK(cluster[member].trust(newcomer).empty());
@@ -142,7 +145,8 @@ TEST_CASE("repairs: a newcomer gets a checkpoint for what untrust has made unver
   for (const std::size_t member : {0U, 1U, 3U, 4U})
     cluster[member].untrust(2);
   cluster.configure([](auto& options) { options.checkpoint_every = 8; });
-  cluster[0].execute("add", 2);
+  if (!is_idle)
+    cluster[0].execute("add", 2);
   cluster.run();
   cluster.expire_all();
   cluster.run();
@@ -152,7 +156,7 @@ TEST_CASE("repairs: a newcomer gets a checkpoint for what untrust has made unver
     drain(cluster);
     cluster.expire_all();
   }
-  CHECK(cluster[5].read() == "{1, 2}");
+  CHECK(cluster[5].read() == (is_idle ? "{1}" : "{1, 2}"));
 }
 
 TEST_CASE("repairs: their lines are read back, and other lines are refused", "[unit][membership]") {
