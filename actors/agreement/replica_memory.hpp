@@ -28,7 +28,6 @@ struct source_memory {
   std::map<std::uint64_t, send_ptr> locks;  ///< of slots that are not delivered
   std::optional<lock_answer> imported;      ///< the locks of earlier members (sync/lock_import.hpp)
   generation answered;                      ///< we lock no new slot under an older generation
-  bool has_void_imports = false;            ///< No imported lock has a certificate (sync/lock_denials.hpp).
 
   std::uint64_t delivered() const { return forgotten + certificates.size(); }
   std::uint64_t last_locked() const { return locks.empty() ? delivered() : locks.rbegin()->first; }

@@ -110,6 +110,8 @@ file_writer::finish(const std::string& name, const std::string& type, std::uint6
     if (!is_entry) {
       id = {content::manifest, hash};
       done = make_room ? make_room(hash) : done;
+    } else {
+      entries_.push_back({.size = about.size, .hash = hash});
     }
     done = done.and_then([&] { return checked(in_->find(hash)); }).and_then([&](const auto& before) {
       const auto until = !is_entry ? expires_ms : before && before->expires_ms == 0 ? 0 : kept_for_folder;

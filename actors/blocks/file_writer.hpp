@@ -4,6 +4,7 @@
 
 #include "actors/blocks/entry_cutter.hpp"
 #include "actors/blocks/file_parts.hpp"
+#include "messages/codec/folder_listing.hpp"
 
 #include <memory>
 
@@ -26,6 +27,8 @@ public:
   finish(const std::string& name, const std::string& type, std::uint64_t expires_ms,
          const std::function<expected<void, blocks_errc>(const digest& file)>& make_room = nullptr);
   const digest& place() const { return place_; }
+  /// After finish(): the files and listings within a folder, without their names and kinds.
+  std::span<const folders::entry> entries() const { return entries_; }
 
 private:
   expected<void, blocks_errc> store_blocks(std::span<const store::value_store::value> blocks);
@@ -33,6 +36,7 @@ private:
   std::shared_ptr<store::value_store> in_; // null after finish()
   digest place_;                           // the collection of its parts until the address is known
   std::vector<new_entries::file> files_;   // the last one is that with the address
+  std::vector<folders::entry> entries_;
   std::uint32_t parts_ = 0;
   std::uint64_t added_ = 0;
 };

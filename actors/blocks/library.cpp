@@ -15,6 +15,18 @@ std::uint64_t excess(const value_store& values, std::uint64_t coming) {
   return std::max(values.used() + coming, values.quota()) - values.quota();
 }
 
+/// Those that expire first are first.
+expected<std::vector<digest>, blocks_errc> cached_files(value_store& values) {
+  return checked(values.outer_collections()).map([](auto all) {
+    std::ranges::stable_sort(all, {}, &value_store::collection_entry::expires_ms);
+    std::vector<digest> files;
+    for (const auto& collection : all)
+      if (collection.expires_ms > 0)
+        files.push_back(collection.id);
+    return files;
+  });
+}
+
 } // namespace
 
 // ---- new files
@@ -56,32 +68,23 @@ expected<content_id, blocks_errc> library::finish_upload(const store::upload_tic
     if (&other != writer)
       unfinished.push_back(other.place());
   });
-  return writer->finish(name, type, 0, [&](const digest& spared) {
+  const auto id = writer->finish(name, type, 0, [&](const digest& spared) {
     folders_.note_pin(spared);
     return checked(store::excess_with(*in_, {writer->place()}, unfinished)).and_then([&](std::uint64_t over) {
       return make_room(over, 0, spared);
     });
   });
+  if (id && !writer->entries().empty())
+    folders_.whole().add(id->hash, writer->entries());
+  return id;
 }
 
 // ---- space
 
-/// Those that expire first are first.
-expected<std::vector<digest>, blocks_errc> library::cached_files() {
-  return checked(in_->collections()).map([](auto all) {
-    std::ranges::stable_sort(all, {}, &value_store::collection_entry::expires_ms);
-    std::vector<digest> files;
-    for (const auto& collection : all)
-      if (collection.expires_ms > 0 && collection.expires_ms != kept_for_folder)
-        files.push_back(collection.id);
-    return files;
-  });
-}
-
 /// Deletes cached files, but nothing unless that could free both `bytes` and `possible`.
 expected<void, blocks_errc> library::make_room(std::uint64_t bytes, std::uint64_t possible,
                                                const digest& but) {
-  auto files = bytes + possible > 0 ? cached_files() : std::vector<digest>{};
+  auto files = bytes + possible > 0 ? cached_files(*in_) : std::vector<digest>{};
   if (!files)
     return unexpected(files.error());
   std::erase(*files, but);
@@ -189,7 +192,7 @@ expected<void, blocks_errc> library::release(const content_id& id, std::uint64_t
 
 expected<std::uint64_t, blocks_errc> library::collect_garbage() {
   const auto before = in_->used();
-  const auto files = cached_files();
+  const auto files = cached_files(*in_);
   auto done = files.map([](const auto&) {});
   for (std::size_t i = 0; done && i < files->size(); ++i)
     done = checked(in_->remove((*files)[i]));
@@ -361,6 +364,10 @@ library::contents_of(const file_status& known) {
 /// Adds the entries of a folder to `listed`, unless that is null.
 expected<file_status, blocks_errc> library::inspect(const content_id& id, std::set<digest>* listed) {
   auto known = status(id);
+  if (const auto* const whole = known && listed ? folders_.whole().find(id.hash) : nullptr) {
+    known->folder = *whole;
+    return known;
+  }
   const auto folder = known.and_then([&](const file_status& found) { return contents_of(found); });
   if (!folder || !*folder)
     return folder ? known : unexpected(folder.error());
@@ -368,6 +375,7 @@ expected<file_status, blocks_errc> library::inspect(const content_id& id, std::s
     listed->insert((*folder)->entries[i].hash);
   return checked(folders_.status_of(**folder)).map([&](const folder_status& entries) {
     known->folder = entries;
+    folders_.note_status({id.hash, find(id).map(&file::expires_ms).value_or(never), {}}, **folder, entries);
     return *known;
   });
 }
@@ -384,26 +392,32 @@ expected<std::vector<file_status>, blocks_errc> library::all_files() {
 }
 
 expected<file_list, blocks_errc> library::list() {
-  auto all = checked(in_->collections());
+  auto all = checked(folders_.loose_files());
   if (!all)
     return unexpected(all.error());
   // Most folders come before their entries then, which need not be looked at.
   std::ranges::stable_sort(*all, {}, &value_store::collection_entry::expires_ms);
   file_list listed{{}, in_->used(), in_->quota()};
   std::set<digest> entries, pins;
+  std::vector<digest> strays;
+  const auto is_entry = [&](const digest& file) {
+    return entries.contains(file) || folders_.whole().lists(file);
+  };
   for (const auto& collection : *all) {
     if (collection.expires_ms == 0)
       pins.insert(collection.id);
-    else if (entries.contains(collection.id))
+    else if (is_entry(collection.id))
       continue;
+    if (collection.expires_ms == kept_for_folder)
+      strays.push_back(collection.id);
     if (const auto known = inspect({content::manifest, collection.id}, &entries))
       listed.files.push_back(*known);
     else if (known.error() != blocks_errc::unknown_file)
       return unexpected(known.error());
   }
-  std::erase_if(listed.files, [&](const auto& known) {
-    return entries.contains(known.id.hash) && !pins.contains(known.id.hash);
-  });
+  folders_.note_strays(std::move(strays));
+  std::erase_if(listed.files,
+                [&](const auto& known) { return is_entry(known.id.hash) && !pins.contains(known.id.hash); });
   std::ranges::sort(listed.files, {}, [](const file_status& known) { return known.id.hash; });
   return listed;
 }

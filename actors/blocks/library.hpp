@@ -133,7 +133,6 @@ private:
   blocks_errc drop_damaged(const digest& manifest_hash, std::uint32_t number);
   expected<void, blocks_errc> count_losses(store::check_report& report);
   expected<bool, blocks_errc> verify(const file_status& known, std::uint32_t number);
-  expected<std::vector<digest>, blocks_errc> cached_files();
   expected<void, blocks_errc> make_room(std::uint64_t bytes, std::uint64_t possible, const digest& but);
 
   std::shared_ptr<store::value_store> in_;

@@ -5,39 +5,65 @@
 
 namespace troupe::blocks {
 
+stored_folders::stored_folders(store::value_store& values)
+  : values_(&values), damage_seen_(values.forgotten()) {
+  if (values.size() == 0 && values.outer_collections())
+    strays_.emplace();
+}
+
 // ---- reading
 
-stored_folders::result<bool> stored_folders::is_folder(const stored_file& file) {
+/// Nothing if the file is small enough for a listing, and its first block is missing or damaged.
+stored_folders::result<std::optional<bool>> stored_folders::begins_as_listing(const stored_file& file) {
   const auto about = decode_manifest(file.content);
   if (!about || about->size > folders::listing_size_max)
     return false;
   const auto first = values_->part(file.id, 0);
   if (!first || !*first)
-    return first.map([](const auto&) { return false; });
-  const auto start = values_->read((*first)->entries.front().key, 0, folders::listing_head.size());
+    return first.map([](const auto&) { return std::optional<bool>{}; });
+  const auto start = values_->read_all({&(*first)->entries.front().key, 1}, block_size);
   if (!start && start.error() == store::store_errc::record_damaged)
-    return false;
-  return start.map([](const auto& text) { return text && as_text(*text) == folders::listing_head; });
+    return std::nullopt;
+  return start.map(
+    [](const bytes& block) { return std::optional{as_text(block).starts_with(folders::listing_head)}; });
 }
 
-/// Empty if it is incomplete or damaged.
-stored_folders::result<std::string> stored_folders::read_listing(const digest& file) {
+stored_folders::result<bool> stored_folders::is_folder(const stored_file& file) {
+  return begins_as_listing(file).map([](std::optional<bool> begins) { return begins.value_or(false); });
+}
+
+/// Nothing if the listing is incomplete or damaged. It is read part by part, and only up to its first error.
+stored_folders::result<std::optional<stored_folders::listing>>
+stored_folders::read_listing(const digest& file) {
   const auto known = values_->find(file);
   const auto about = known && *known ? decode_manifest((*known)->content) : std::nullopt;
   if (!about || about->size > folders::listing_size_max)
-    return known.map([](const auto&) { return std::string{}; });
-  std::vector<digest> keys;
+    return known.map([](const auto&) { return std::optional<listing>{}; });
+  std::vector<folders::entry> entries;
+  std::string text; // from the byte `first` on
+  std::uint64_t first = 0;
   for (std::uint32_t number = 0; number < parts_in(*about); ++number) {
     const auto part = values_->part(file, number);
     if (!part || !*part)
-      return part.map([](const auto&) { return std::string{}; });
+      return part.map([](const auto&) { return std::optional<listing>{}; });
+    std::vector<digest> keys;
     for (const auto& block : (*part)->entries)
       keys.push_back(block.key);
+    const auto padded = values_->read_all(keys, block_size);
+    if (!padded)
+      return padded.error() == store::store_errc::record_damaged ? result<std::optional<listing>>{}
+                                                                 : unexpected(padded.error());
+    text += as_text(*padded).substr(0, size_of_part(*about, number));
+    auto some = folders::parse_part(text, first, about->size, folders::store_kind::blocks);
+    const bool is_sorted =
+      some && (entries.empty() || some->entries.empty() || entries.back().name < some->entries.front().name);
+    if (!is_sorted || !folders::check_limits(0, entries.size() + some->entries.size()))
+      return listing{{}, false};
+    std::ranges::move(some->entries, std::back_inserter(entries));
+    text.erase(0, some->next - first);
+    first = some->next;
   }
-  const auto text = values_->read_all(keys, block_size);
-  if (!text && text.error() == store::store_errc::record_damaged)
-    return std::string{};
-  return text.map([&](const bytes& padded) { return std::string{as_text(padded).substr(0, about->size)}; });
+  return listing{std::move(entries), true};
 }
 
 stored_folders::result<stored_folders::contents> stored_folders::contents_of(const digest& folder) {
@@ -45,21 +71,20 @@ stored_folders::result<stored_folders::contents> stored_folders::contents_of(con
   std::uint64_t lines = 0;
   std::set<std::pair<digest, bool>> seen; // a listing can be an entry of both kinds
   for (std::vector<std::pair<digest, std::size_t>> open{{folder, 1}}; !open.empty();) {
-    const auto [listing, level] = open.back();
+    const auto [file, level] = open.back();
     open.pop_back();
-    const auto text = read_listing(listing);
-    if (!text)
-      return unexpected(text.error());
-    if (text->empty()) {
-      found.unread.push_back(listing);
+    const auto read = read_listing(file);
+    if (!read)
+      return unexpected(read.error());
+    if (!*read) {
+      found.unread.push_back(file);
       continue;
     }
-    const auto entries = folders::parse_listing(*text, folders::store_kind::blocks);
-    if (!entries || !folders::check_limits(level, lines += entries->size(), 0)) {
+    if (!(*read)->is_valid || !folders::check_limits(level, lines += (*read)->entries.size())) {
       found.is_valid = false;
       break;
     }
-    for (const auto& next : *entries)
+    for (const auto& next : (*read)->entries)
       if (next.size > 0 && seen.emplace(next.hash, next.is_folder()).second) {
         found.entries.push_back({next.kind, next.size, next.hash});
         if (next.is_folder())
@@ -92,16 +117,47 @@ stored_folders::result<folder_status> stored_folders::status_of(const contents& 
 
 // ---- who needs an entry
 
-/// A small file without a name that cannot be read may be a folder, too.
+whole_folders& stored_folders::whole() {
+  if (std::exchange(damage_seen_, values_->forgotten()) != values_->forgotten()) {
+    whole_ = {};
+    strays_.reset();
+  }
+  return whole_;
+}
+
+void stored_folders::note_status(const stored_file& folder, const contents& listed,
+                                 const folder_status& status) {
+  const auto is_kept = [this](const folders::entry& one) {
+    const auto known = values_->find(one.hash).value_or(std::nullopt);
+    return known && (known->expires_ms == 0 || known->expires_ms == kept_for_folder);
+  };
+  if (folder.expires_ms == 0 && listed.is_valid && listed.unread.empty() && status.missing == 0 &&
+      std::ranges::all_of(listed.entries, is_kept))
+    whole().add(folder.id, listed.entries);
+}
+
+stored_folders::result<std::vector<stored_folders::stored_file>> stored_folders::loose_files() {
+  whole();
+  auto all = strays_ ? values_->outer_collections() : values_->collections();
+  for (std::size_t i = 0; all && strays_ && i < strays_->size(); ++i) {
+    const auto stray = values_->find((*strays_)[i]);
+    if (!stray)
+      return unexpected(stray.error());
+    if (*stray && (*stray)->expires_ms == kept_for_folder)
+      all->push_back(**stray);
+  }
+  return all;
+}
+
+/// A pinned file without a name whose start cannot be read may be a folder, too.
 stored_folders::result<stored_folders::contents> stored_folders::contents_if_folder(const stored_file& file) {
-  const auto lists = is_folder(file);
-  if (!lists || *lists)
-    return lists.and_then([&](bool) { return contents_of(file.id); });
-  const auto about = decode_manifest(file.content);
-  if (file.expires_ms != 0 || !about || !about->name.empty() || about->size > folders::listing_size_max)
-    return contents{};
-  return read_listing(file.id).map(
-    [&](const std::string& text) { return text.empty() ? contents{{}, true, {file.id}} : contents{}; });
+  return begins_as_listing(file).and_then([&](std::optional<bool> is_listing) -> result<contents> {
+    if (is_listing.value_or(false))
+      return contents_of(file.id);
+    const bool may_list =
+      !is_listing && file.expires_ms == 0 && decode_manifest(file.content).value_or(manifest{}).name.empty();
+    return may_list ? contents{{}, true, {file.id}} : contents{};
+  });
 }
 
 /// A listing that a pin has not reached yet keeps no entries.
@@ -120,7 +176,7 @@ void stored_folders::note_pin(const digest& file) {
 stored_folders::result<std::set<digest>> stored_folders::listed_by_pinned(const digest& except,
                                                                           bool minds_damage) {
   if (!pins_) {
-    const auto all = values_->collections();
+    const auto all = values_->outer_collections();
     if (!all)
       return unexpected(all.error());
     pins_.emplace();
@@ -129,29 +185,37 @@ stored_folders::result<std::set<digest>> stored_folders::listed_by_pinned(const 
         pins_->insert(file.id);
   }
   std::set<digest> listed;
+  const auto damage_before = values_->forgotten();
   for (auto at = pins_->begin(); at != pins_->end();) {
+    if (whole().find(*at) != nullptr) {
+      ++at;
+      continue;
+    }
     const auto folder = values_->find(*at).and_then([&](const auto& file) {
       return file && file->expires_ms == 0 && *at != except ? contents_if_folder(*file) : contents{};
     });
     if (!folder || (minds_damage && has_lost_listing(*folder)))
       return unexpected(folder ? store::store_errc::record_damaged : folder.error());
-    for (const auto& next : folder->entries)
+    if (const auto status = status_of(*folder); status && !folder->entries.empty())
+      note_status({*at, 0, {}}, *folder, *status);
+    for (const auto& next :
+         whole().find(*at) != nullptr ? std::span<const folders::entry>{} : folder->entries)
       listed.insert(next.hash);
     const bool may_list = *at == except || !folder->entries.empty() || !folder->unread.empty();
     at = may_list ? std::next(at) : pins_->erase(at);
   }
-  return listed;
+  // New damage empties the table of whole folders, so the entries of those that were skipped are in neither.
+  return values_->forgotten() == damage_before ? listed : listed_by_pinned(except, minds_damage);
 }
 
 stored_folders::result<std::set<digest>> stored_folders::listed_by_cached(const std::set<digest>& except) {
-  auto all = values_->collections();
+  auto all = values_->outer_collections();
   if (!all)
     return unexpected(all.error());
   std::ranges::stable_sort(*all, {}, &stored_file::expires_ms); // a folder comes before its entries
   std::set<digest> listed;
   for (const auto& file : *all) {
-    if (file.expires_ms == 0 || file.expires_ms == kept_for_folder || except.contains(file.id) ||
-        listed.contains(file.id))
+    if (file.expires_ms == 0 || except.contains(file.id) || listed.contains(file.id))
       continue;
     const auto folder = contents_if_folder(file);
     if (!folder)
@@ -182,6 +246,9 @@ stored_folders::result<bool> stored_folders::release(const stored_file& file, st
   const auto folder = contents_if_folder(file);
   if (!folder)
     return unexpected(folder.error());
+  whole().erase(file.id);
+  if (!folder->unread.empty()) // The entries of a lost listing stay behind.
+    strays_.reset();
   std::vector<digest> released{file.id};
   for (const auto& next : folder->entries)
     released.push_back(next.hash);
@@ -194,15 +261,16 @@ stored_folders::result<bool> stored_folders::release(const stored_file& file, st
                                                      : std::set<digest>{};
   if (!pinned || !cached)
     return unexpected(pinned ? cached.error() : pinned.error());
-  if (file.expires_ms == kept_for_folder && pinned->contains(file.id))
+  const auto is_listed = [&](const digest& entry) { return pinned->contains(entry) || whole_.lists(entry); };
+  if (file.expires_ms == kept_for_folder && is_listed(file.id))
     return false;
   const auto let_go = [&](const std::optional<stored_file>& known) -> result<> {
     if (!known || (known->expires_ms == 0 && known->id != file.id))
       return {};
-    if (deletes && !pinned->contains(known->id) && !cached->contains(known->id))
+    if (deletes && !is_listed(known->id) && !cached->contains(known->id))
       return values_->remove(known->id);
     const bool is_kept = known->expires_ms == 0 || known->expires_ms == kept_for_folder;
-    const auto until = pinned->contains(known->id) ? kept_for_folder : expires_ms;
+    const auto until = is_listed(known->id) ? kept_for_folder : expires_ms;
     return is_kept && until != known->expires_ms ? values_->declare({known->id, until, known->content})
                                                  : result<>{};
   };

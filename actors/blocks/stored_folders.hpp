@@ -4,8 +4,8 @@
 // could leave behind. Blocking. Single-threaded.
 #pragma once
 
+#include "actors/blocks/whole_folders.hpp"
 #include "actors/store/segments/value_store.hpp"
-#include "messages/codec/folder_listing.hpp"
 #include "messages/codec/manifest.hpp"
 
 #include <set>
@@ -13,14 +13,7 @@
 namespace troupe::blocks {
 
 /// In place of a time of expiry: the file is not pinned itself, but a pinned folder lists it.
-constexpr std::uint64_t kept_for_folder = ~std::uint64_t{1};
-
-/// What the stored listings of a folder tell. Equal entries count once, and empty files not at all.
-struct folder_status {
-  std::uint64_t entries = 0;
-  std::uint64_t size = 0;    ///< bytes of these
-  std::uint64_t missing = 0; ///< entries that are not complete here
-};
+constexpr std::uint64_t kept_for_folder = store::value_index::nested;
 
 class stored_folders {
 public:
@@ -34,13 +27,22 @@ public:
     std::vector<digest> unread = {};     ///< listings that are incomplete or damaged
   };
 
-  explicit stored_folders(store::value_store& values) : values_(&values) {}
+  explicit stored_folders(store::value_store& values);
 
   /// Whether its start is stored, and is that of a listing.
   result<bool> is_folder(const stored_file& file);
   result<contents> contents_of(const digest& folder);
   result<bool> is_complete(const folders::entry& file);
   result<folder_status> status_of(const contents& folder);
+
+  /// The table of whole folders, which is empty again after damage.
+  whole_folders& whole();
+  /// Adds the folder to that table if it is pinned and complete.
+  void note_status(const stored_file& folder, const contents& listed, const folder_status& status);
+  /// All files but those that are only kept for a whole folder. Some of those may be among them.
+  result<std::vector<stored_file>> loose_files();
+  /// Takes note of the files in loose_files() that are kept for a folder although no folder lists them.
+  void note_strays(std::vector<digest> files) { strays_ = std::move(files); }
 
   void note_pin(const digest& file);
   /// Marks the cached entries of a pinned folder as kept_for_folder, so that they no longer expire.
@@ -51,14 +53,24 @@ public:
   result<bool> release(const stored_file& file, std::uint64_t expires_ms, bool deletes);
 
 private:
-  result<std::string> read_listing(const digest& file);
+  struct listing {
+    std::vector<folders::entry> entries;
+    bool is_valid;
+  };
+
+  result<std::optional<bool>> begins_as_listing(const stored_file& file);
+  result<std::optional<listing>> read_listing(const digest& file);
   result<contents> contents_if_folder(const stored_file& file);
   bool has_lost_listing(const contents& folder);
+  /// Leaves out what whole folders list.
   result<std::set<digest>> listed_by_pinned(const digest& except, bool minds_damage);
   result<std::set<digest>> listed_by_cached(const std::set<digest>& except);
 
   store::value_store* values_;
-  std::optional<std::set<digest>> pins_; // files that may be pinned folders; nothing: not looked for yet
+  whole_folders whole_;
+  std::uint64_t damage_seen_;                 // value_store::forgotten() when `whole_` was last emptied
+  std::optional<std::vector<digest>> strays_; // nothing: only a look at all files can tell
+  std::optional<std::set<digest>> pins_;      // files that may be pinned folders; nothing: not looked for yet
 };
 
 } // namespace troupe::blocks

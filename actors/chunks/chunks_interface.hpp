@@ -27,6 +27,7 @@ struct chunk_problem {
 struct put_options {
   std::uint8_t parity = 0; ///< parity chunks in each group of 128, up to parity_max
   bool is_pack = false;    ///< the content is a whole folder (docs/protocols/folders.md)
+  std::string version_of = {}; ///< the topic of the own feed that the file is a version of; see feeds::trim
 };
 
 /// What other nodes have of a file or folder.
@@ -68,17 +69,17 @@ public:
                                   std::uint64_t size = ~std::uint64_t{0}) const;
   /// Gets all chunks of a file or folder, and keeps them here until unpin(). Answers with their number. After
   /// an error or a restart, the node tries again, unless the file does not fit.
-  void pin(const digest& file, answer<std::uint64_t> done) const { pin(file, false, std::move(done)); }
+  void pin(const digest& file, answer<std::uint64_t> done) const;
   /// Gets the missing chunks of a file that pin() was called for before.
-  void complete_pin(const digest& file, answer<std::uint64_t> done) const {
-    pin(file, true, std::move(done));
-  }
+  void complete_pin(const digest& file, answer<std::uint64_t> done) const;
   void unpin(const digest& file, answer<std::monostate> done) const;
-  /// Deletes the chunks of a file that was put or pinned here, even if no other node has them. Those that the
-  /// node holds for others stay. The status is 404 if it does not keep the file, and 409 if a pinned feed
-  /// needs the file.
+  /// Deletes a file that was put or pinned here. Its copies on other nodes give way when those need the room,
+  /// unless somebody else keeps the file. The status is 404 if this node does not keep the file, and 409 if a
+  /// pinned or own feed leads to the file.
   void remove(const digest& file, answer<std::monostate> done) const;
-  /// Like remove(), but the pin of the feed with this id does not protect the file.
+  /// Like remove(), but the copies on other nodes stay for good.
+  void remove_here(const digest& file, answer<std::monostate> done) const;
+  /// Like remove(), but the feed with this id does not protect the file.
   void remove_from_feed(const digest& file, const std::string& feed, answer<std::monostate> done) const;
   void status(answer<store_state> done) const;
   void streams(answer<sync_state> done) const;
@@ -157,8 +158,6 @@ public:
   }
 
 private:
-  void pin(const digest& file, bool only_if_listed, answer<std::uint64_t> done) const;
-
   service_pointer service_; // null: the node runs without chunks
 };
 

@@ -6,6 +6,9 @@
 #include "actors/store/files/facade_interface.hpp"
 #include "actors/store/segments/open_values.hpp"
 #include "messages/codec/hex.hpp"
+#include "messages/crypto/random.hpp"
+
+#include <caf/scheduler/abstract_coordinator.hpp>
 
 namespace troupe::chunks {
 namespace {
@@ -78,6 +81,18 @@ expected<custody::insurer_list, explained> insurers_in(const section_values& wit
   });
 }
 
+secret_source secrets_for(const service_links& links) {
+  const bool is_simulated = !links.system->scheduler().detaches_utility_actors();
+  return [is_simulated, context = links.context.named("chunk-secrets")]() mutable {
+    digest secret{};
+    if (is_simulated)
+      std::ranges::generate(secret, [&] { return static_cast<std::uint8_t>(context.rng.next()); });
+    else
+      fill_from_system(secret);
+    return secret;
+  };
+}
+
 expected<std::optional<service_parts>, explained> make(const service_links& links, const section_values& with,
                                                        stored_state& state) {
   const auto overlay = links.services.find("overlay");
@@ -100,7 +115,8 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
   const auto view = std::make_shared<store::value_view>();
   chunks->open = [open_values = store::values_in(state.directory, state.values, "chunks", links.self,
                                                  {.quota = quota}, view),
-                  self, filter, context = links.context.named("chunks")]() mutable {
+                  self, filter, secrets = std::make_shared<secret_source>(secrets_for(links)),
+                  context = links.context.named("chunks")]() mutable {
     return open_values().and_then([&](const store::value_store::opened& values) {
       const bool complete = values.lost == 0 && values.damaged == 0;
       if (values.was_index_damaged)
@@ -108,7 +124,8 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
       if (!complete)
         context.line(log_level::warn, "chunks were damaged on the disk: peers that have them send them "
                                       "again, and `troupe check` says what is missing");
-      return chunk_store::open(values.store, *self, complete, context.rng.next(), filter)
+      return chunk_store::open(values.store, *self, complete, context.rng.next(), filter,
+                               [secrets] { return (*secrets)(); })
         .map_error(store::as_disk_error("the chunks of this node cannot be read"));
     });
   };
@@ -143,7 +160,7 @@ void add_actors(const std::shared_ptr<running>& service, std::shared_ptr<store::
   const auto& links = service->links;
   service->store = spawn_proxy<store_actor::address>(*links.system, links.context.named("chunks-address"));
   service->uploads = spawn_proxy<caller_handle>(*links.system, links.context.named("chunk-uploads-address"));
-  chunks->tell_changes = [service, told = store_summary{}](chunk_store& store) mutable {
+  chunks->tell_changes = [service, told = store_summary{}, work = claim_work{}](chunk_store& store) mutable {
     const auto now = store.summary();
     if (now.damaged > told.damaged) {
       service->counters.damaged += now.damaged - told.damaged;
@@ -153,6 +170,8 @@ void add_actors(const std::shared_ptr<running>& service, std::shared_ptr<store::
       post(service->insurer, now.duties);
     if (std::exchange(told, now) != now)
       post(service->streams, now);
+    if (const auto claims = store.describe_claims().value(); std::exchange(work, claims) != claims)
+      post(service->claims, claims);
     for (auto& update : static_cast<feed_table&>(store).take_news())
       post(service->feed_exchange, spread_update{std::move(update), false});
   };
@@ -165,6 +184,7 @@ void add_actors(const std::shared_ptr<running>& service, std::shared_ptr<store::
   add_streams(service, parts);
   parts.children.push_back(make_child({"uploads"}, service->uploads, spawn_caller));
   parts.children.push_back(make_pins(files{service}));
+  parts.children.push_back(make_claims(service));
   add_feed_exchange(service, parts);
   add_feeds(service, parts);
   add_feed_pins(service, parts);

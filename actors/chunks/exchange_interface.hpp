@@ -40,8 +40,12 @@ using store_actor = store::store_actor<
   &pinned_feeds::keep, &pinned_feeds::list, &pinned_feeds::lacking, &chunk_store::check_some,
   &chunk_store::collect_garbage, &chunk_store::free_space, &custody::custody_store::lacking,
   &custody::custody_store::insure, &custody::custody_store::next_offer, &custody::custody_store::accept,
-  &custody::custody_store::testify, &custody::custody_store::note_cheat,
-  &custody::custody_store::accusations>;
+  &custody::custody_store::testify, &custody::custody_store::note_cheat, &custody::custody_store::accusations,
+  &chunk_store::describe_claims, &group_table::live_claims, &own_claims::reclaim, &own_claims::announce,
+  &own_claims::note_told, &site_versions::note_users, &site_versions::reserve, &site_versions::list,
+  &site_versions::trim>;
+
+using claims_handle = handle<takes<claim_work>>;
 
 // ---- retrieval
 
@@ -180,6 +184,7 @@ struct running {
   custody::insurer_handle insurer = {};
   custody::policyholder_handle policyholder = {};
   feed_pins_handle feed_pins = {};
+  claims_handle claims = {};
   store::side_reader reader = {};
   bool keeps_nothing = false; ///< see store::admit_to_keep
   mutable chunk_counters counters = {};
@@ -212,6 +217,7 @@ void add_feed_exchange(const std::shared_ptr<running>& service, service_parts& p
 void add_feeds(const std::shared_ptr<running>& service, service_parts& parts);
 void add_feed_pins(const std::shared_ptr<running>& service, service_parts& parts);
 child make_pins(const files& of);
+child make_claims(const std::shared_ptr<running>& service);
 std::vector<api_route> chunk_routes(const files& of);
 std::vector<console_command> chunk_commands(const files& of);
 
@@ -237,12 +243,16 @@ void await_upload(const service_pointer& service, const want_copies& wanted,
 /// Stores a file here. The answer has its address and size.
 void store_upload(const service_pointer& service, std::shared_ptr<http_body> content, put_options options,
                   files::answer<want_copies> done);
+/// Like files::pin, but a version of a feed does not become a file of the user.
+void pin_for_node(const service_pointer& service, const digest& file, bool only_if_listed,
+                  files::answer<std::uint64_t> done);
+digest own_feed_id(const running& service, std::string_view topic);
 /// `pinned`: the result of chunk_store::begin_pin.
 void pin_chunks(const service_pointer& service, const digest& file, std::uint64_t pinned,
                 const files::answer<std::uint64_t>& done);
 void check_chunks(const service_pointer& service, const digest& file, bool repairs,
                   const std::function<bool(const health&)>& goes_on, const files::answer<health>& done);
-/// Serves an upload, with the parameters pin, copies and parity.
+/// Serves an upload, with the parameters pin, copies, parity and version_of.
 void serve_upload(const files& of, bool is_pack, const http_request& asked, const http_reply& reply);
 
 // ---- the children of `streams`: a server for each peer, and a syncer for each stream of a peer

@@ -25,7 +25,8 @@ inline constexpr const char* blocked_text = "the operator of this gateway has bl
 
 struct put_options {
   store_kind store = store_kind::blocks;
-  std::uint8_t parity = 0; ///< only in the overlay
+  std::uint8_t parity = 0;     ///< only in the overlay
+  std::string version_of = {}; ///< likewise; see chunks::put_options
 };
 
 /// Methods may be called from any thread. Answers come on threads of the runtime, so callbacks must not
@@ -69,6 +70,9 @@ public:
   /// Goes on from a folder.
   void resolve_in(const place& folder, std::string_view path, answer<place> done) const;
   void list(const place& folder, answer<std::vector<entry>> done) const;
+  /// Up to `count` entries. `first` is 0, or the listing_part::next of an earlier answer.
+  void list_part(const place& folder, std::uint64_t first, std::size_t count,
+                 answer<listing_part> done) const;
   /// The content from byte `first` on. `size`: how many bytes are needed. More may come.
   std::shared_ptr<http_body> read(const place& file, std::uint64_t first = 0,
                                   std::uint64_t size = ~std::uint64_t{0}) const;
@@ -100,7 +104,6 @@ public:
 
 private:
   struct path_walk;
-  struct name_search;
 
   template <class T>
   bool admit(store_kind store, answer<T>& done) const;
@@ -108,7 +111,7 @@ private:
   void measure(const place& listed, const answer<place>& done) const;
   void open(const file_address& root, const std::string& path, answer<place> done) const;
   void walk(path_walk at, const answer<place>& done) const;
-  void search(name_search at, const answer<entry>& done) const;
+  void search(const place& folder, const page_search& open, const answer<entry>& done) const;
   void read_page(const place& folder, std::uint64_t number, const answer<page_cache::page_ptr>& done) const;
   void follow_link(path_walk at, const entry& link, const answer<place>& done) const;
   void make_room(const place& wanted, const std::function<void()>& then) const;

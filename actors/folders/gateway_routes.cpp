@@ -22,8 +22,9 @@ std::string html_text(std::string_view text) {
   return escaped;
 }
 
-http_response folder_page(const place& at, const std::vector<entry>& entries) {
-  constexpr std::size_t rows_max = 2'000; // 4 MiB with the worst names
+constexpr std::size_t folder_rows_max = 2'000; // 4 MiB with the worst names
+
+http_response folder_page(const place& at, const listing_part& first) {
   auto answer = served_file("list-" + file_address{at.root.store, at.found.hash}.text(), {0, nullptr});
   answer.content_type = "text/html; charset=utf-8";
   answer.body =
@@ -34,15 +35,14 @@ http_response folder_page(const place& at, const std::vector<entry>& entries) {
                 "right}}</style>\n"
                 "<h1>{0}/</h1>\n<table>\n{1}",
                 html_text(at.found.name), at.found.name.empty() ? "" : "<tr><td><a href=\"../\">../</a>\n");
-  for (const auto& listed : std::span{entries}.first(std::min(entries.size(), rows_max)))
+  for (const auto& listed : first.entries)
     answer.body +=
       fmt::format("<tr><td><a href=\"./{0}{2}\">{1}{2}</a><td>{3}\n", percent_encoded(listed.name),
                   html_text(listed.name), listed.is_folder() ? "/" : "",
                   listed.is_folder() ? "" : fmt::format("{} bytes", listed.size));
   answer.body += "</table>\n";
-  if (entries.size() > rows_max)
-    answer.body += fmt::format("<p>{} more entries are not shown. <code>troupe ls</code> lists all.\n",
-                               entries.size() - rows_max);
+  if (first.next < at.found.size)
+    answer.body += "<p>Further entries are not shown. <code>troupe ls</code> lists all.\n";
   return answer;
 }
 
@@ -122,9 +122,9 @@ private:
       if (index ? !index->found.is_folder() : !index.error().is_absent)
         return or_refuse(reply, [this](const place& file) { reply(content_at(of, file)); })(index);
       serve_page_or(root, [*this, at] {
-        of.list(at, or_refuse(reply, [*this, at](const std::vector<entry>& entries) {
-                  reply(folder_page(at, entries));
-                }));
+        of.list_part(at, 0, folder_rows_max, or_refuse(reply, [*this, at](const listing_part& first) {
+                       reply(folder_page(at, first));
+                     }));
       });
     });
   }

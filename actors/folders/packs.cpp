@@ -148,7 +148,7 @@ struct directory_scan {
     if (std::ranges::count(open_folders, std::pair{status.st_dev, status.st_ino}) > 0)
       return refuse(path, "leads back to a folder that it is in (leave it out with --exclude)");
     std::erase_if(*names, [&](const std::string& name) { return leaves_out(path / name); });
-    if (const auto fits = check_limits(open_folders.size() + 1, entries += names->size(), 0); !fits)
+    if (const auto fits = check_limits(open_folders.size() + 1, entries += names->size()); !fits)
       return refuse(path, "is too much: " + fits.error().text);
     open_folders.emplace_back(status.st_dev, status.st_ino);
     for (const auto& name : *names)
@@ -300,9 +300,8 @@ std::shared_ptr<http_body> pack_of_files(const std::map<std::string, std::string
   return whole_body(std::move(pack));
 }
 
-expected<std::shared_ptr<http_body>, explained> pack_of_directory(const std::filesystem::path& directory,
-                                                                  store_kind store,
-                                                                  const directory_options& options) {
+expected<std::shared_ptr<http_body>, explained>
+pack_of_directory(const std::filesystem::path& directory, store_kind, const directory_options& options) {
   std::error_code unknown;
   const bool is_file = options.is_site && std::filesystem::is_regular_file(directory, unknown);
   auto how = options;
@@ -328,15 +327,9 @@ expected<std::shared_ptr<http_body>, explained> pack_of_directory(const std::fil
       "with --secrets; in a program, see directory_options)";
   if (scan.problems > 0)
     return unexpected(explained{"the folder cannot be stored:" + scan.told});
-  // All addresses of a store have one length, so any will do to find listings that are too long.
-  folder_cutter listings{store, {[](byte_view) {}, [] { return digest{1}; }}, ~std::uint64_t{0}};
   std::uint64_t size = 0;
-  for (const auto& next : scan.lines) {
-    const auto line = next.line();
-    if (const auto fits = listings.add(line); !fits)
-      return unexpected(fits.error());
-    size += line.size() + next.size;
-  }
+  for (const auto& next : scan.lines)
+    size += next.line().size() + next.size;
   // The scan has screened it.
   return unscreened(std::make_shared<directory_pack>(std::move(root), scan.root.string(),
                                                      std::move(scan.lines), size, how.follows_links));

@@ -47,7 +47,10 @@ boost::json::object entry_json(const entry& listed, store_kind store) {
   return told;
 }
 
-std::string place_json(const place& at, const std::vector<entry>& entries) {
+/// More than fit into a listing of 4 MiB, so a client that knows no `next` gets all of each such folder.
+constexpr std::uint64_t listed_default = 400'000;
+
+std::string place_json(const place& at, const listing_part& part) {
   auto told = entry_json(at.found, at.root.store);
   told["root"] = at.root.text();
   told["path"] = at.path;
@@ -55,9 +58,11 @@ std::string place_json(const place& at, const std::vector<entry>& entries) {
     told["parity"] = at.parity;
     return boost::json::serialize(told);
   }
+  if (part.next < at.found.size)
+    told["next"] = part.next;
   auto text = boost::json::serialize(told); // as objects, the entries would take five times the memory
   text.replace(text.size() - 1, 1, R"(,"entries":[)");
-  for (const auto& listed : entries)
+  for (const auto& listed : part.entries)
     text.append(text.ends_with('[') ? "" : ",")
       .append(boost::json::serialize(entry_json(listed, at.root.store)));
   return text + "]}";
@@ -68,8 +73,11 @@ void get_path(const tree& of, const http_request& asked, const http_reply& reply
   if (!format.empty() && format != "json" && format != "pack" && format != "raw")
     return reply(http_error(400, "write format=json, format=pack or format=raw"));
   const auto skipped = count_in(asked, "skip", skip_all, reply);
-  if (!skipped)
+  const auto first = skipped ? count_in(asked, "from", listing_size_max, reply) : std::nullopt;
+  const auto limit = first ? count_in(asked, "limit", entries_max, reply) : std::nullopt;
+  if (!limit)
     return;
+  const auto count = asked.has_parameter("limit") ? *limit : listed_default;
   const auto path = path_in(asked).substr(std::string_view{"/api/v1/files/"}.size());
   of.resolve(
     path, or_refuse(reply, [=, skip = *skipped](const place& at) {
@@ -79,7 +87,7 @@ void get_path(const tree& of, const http_request& asked, const http_reply& reply
         return reply(
           {200, "application/octet-stream", {}, {{"X-Content-Type-Options", "nosniff"}}, of.pack(at, skip)});
       if (at.found.is_folder() && format != "raw")
-        return of.list(at, answer_with(reply, std::bind_front(place_json, at)));
+        return of.list_part(at, *first, count, answer_with(reply, std::bind_front(place_json, at)));
       if (format == "json")
         return reply(json_response(place_json(at, {})));
       auto answer = content_at(of, at);
@@ -97,8 +105,9 @@ void put_pack(const tree& of, const http_request& asked, const http_reply& reply
   if (*in_overlay)
     return of.overlay().service() ? chunks::serve_upload(of.overlay(), true, asked, reply)
                                   : reply(http_error(404, chunks::running::absent));
-  if (asked.has_parameter("parity") || asked.has_parameter("copies") || asked.has_parameter("pin"))
-    return reply(http_error(400, "parity, copies and pin need overlay=true"));
+  if (asked.has_parameter("parity") || asked.has_parameter("copies") || asked.has_parameter("pin") ||
+      asked.has_parameter("version_of"))
+    return reply(http_error(400, "parity, copies, pin and version_of need overlay=true"));
   if (auto why = refused_upload(asked))
     return reply(*std::move(why));
   const auto body = screened_body(asked, store_kind::blocks, reply);
@@ -120,9 +129,9 @@ std::vector<api_route> folder_routes(const tree& of) {
   return {{.path = "",
            .serve = std::bind_front(put_pack, of),
            .method = "POST",
-           .parameters = {"overlay", "parity", "pin", "copies", "hidden", "secrets"},
+           .parameters = {"overlay", "parity", "pin", "copies", "hidden", "secrets", "version_of"},
            .stores = true},
-          {.path = "/**", .serve = get, .parameters = {"format", "skip", "max_price"}}};
+          {.path = "/**", .serve = get, .parameters = {"format", "skip", "from", "limit", "max_price"}}};
 }
 
 } // namespace troupe::folders

@@ -10,8 +10,6 @@
 
 #include <fmt/format.h>
 
-#include <numeric>
-
 namespace troupe::folders {
 namespace {
 
@@ -26,14 +24,6 @@ auto or_fail(const tree::answer<T>& done, Then then) {
     else
       done(unexpected(folder_problem{result.error().status, result.error().text}));
   };
-}
-
-/// The first name of a path, and the rest.
-std::pair<std::string, std::string> split_path(std::string_view path) {
-  while (path.starts_with('/') || path.starts_with("./") || path == ".")
-    path.remove_prefix(1);
-  const auto name = path.substr(0, path.find('/'));
-  return {std::string{name}, std::string{path.substr(name.size())}};
 }
 
 /// Succeeds if the file has a single part, and that is stored. The gateway then need not wait for the store's
@@ -54,13 +44,6 @@ unexpected<folder_problem> malformed(const explained& why) {
 }
 
 } // namespace
-
-struct tree::name_search {
-  place folder;
-  std::string name;
-  std::uint64_t first_page = 0;
-  std::uint64_t end_page = listing_page::count_in(folder.found.size);
-};
 
 struct tree::path_walk {
   std::vector<place> places; ///< The last one is where the walk is, and `..` leads to the one before it.
@@ -98,11 +81,11 @@ void tree::put(std::shared_ptr<http_body> pack, put_options options, answer<file
   if (!admit(options.store, done))
     return;
   if (options.store == store_kind::overlay)
-    chunks_.put_with(std::move(pack), {options.parity, true}, or_fail(done, [done](const digest& root) {
-                       done(file_address{store_kind::overlay, root});
-                     }));
-  else if (options.parity > 0)
-    done(unexpected(folder_problem{400, "only the overlay has parity"}));
+    chunks_.put_with(
+      std::move(pack), {options.parity, true, options.version_of},
+      or_fail(done, [done](const digest& root) { done(file_address{store_kind::overlay, root}); }));
+  else if (options.parity > 0 || !options.version_of.empty())
+    done(unexpected(folder_problem{400, "only the overlay has parity and versions"}));
   else
     blocks::put_folder(blocks_.service(), std::move(pack),
                        or_fail(done, [done](const blocks::content_id& id) {
@@ -211,20 +194,18 @@ void tree::walk(path_walk at, const answer<place>& done) const {
     found.is_folder() || found.size == 0 ? go_on(next) : measure(next, or_fail(done, go_on));
   });
   if (admit(here.root.store, on_found))
-    search({here, name}, on_found);
+    search(here, {name, here.found.size}, on_found);
 }
 
-void tree::search(name_search at, const answer<entry>& done) const {
-  if (at.first_page == at.end_page)
-    return done(absent(fmt::format("the folder has no entry \"{}\"", printable(at.name, entry_name_max))));
-  const auto middle = std::midpoint(at.first_page, at.end_page);
-  read_page(at.folder, middle, or_fail(done, [=, *this](const page_cache::page_ptr& page) {
-              const auto found = page->find(at.name, at.folder.root.store);
-              if (!found || *found)
-                return found ? done(**found) : done(malformed(found.error()));
-              const auto first = page->begins_after(at.name) ? at.first_page : middle + 1;
-              const auto end = page->ends_before(at.name) ? at.end_page : middle;
-              search({at.folder, at.name, std::min(first, end), end}, done);
+void tree::search(const place& folder, const page_search& open, const answer<entry>& done) const {
+  if (open.is_over())
+    return done(absent(open.why_absent()));
+  read_page(folder, open.page(), or_fail(done, [=, *this](const page_cache::page_ptr& page) {
+              auto narrowed = open;
+              const auto found = narrowed.take(*page, folder.root.store);
+              if (!found)
+                return done(malformed(found.error()));
+              *found ? done(**found) : search(folder, narrowed, done);
             }));
 }
 
@@ -268,13 +249,23 @@ void tree::follow_link(path_walk at, const entry& link, const answer<place>& don
 }
 
 void tree::list(const place& folder, answer<std::vector<entry>> done) const {
+  list_part(folder, 0, entries_max, or_fail(done, [done, size = folder.found.size](const listing_part& all) {
+              all.next == size ? done(all.entries)
+                               : done(malformed(check_limits(0, entries_max + 1).error()));
+            }));
+}
+
+void tree::list_part(const place& folder, std::uint64_t first, std::size_t count,
+                     answer<listing_part> done) const {
   if (!admit(folder.root.store, done))
     return;
   if (!folder.found.is_folder())
     return done(unexpected(
       folder_problem{404, fmt::format("{} is a file, and no folder",
                                       folder.found.name.empty() ? folder.root.text() : folder.found.name)}));
-  make_room(folder, [=, *this] { read_listing(source_of(folder.root), folder.found, done); });
+  if (first >= folder.found.size || count == 0)
+    return done(listing_part{{}, std::min(first, folder.found.size)});
+  make_room(folder, [=, *this] { read_listing(source_of(folder.root), folder.found, first, count, done); });
 }
 
 std::shared_ptr<http_body> tree::read(const place& file, std::uint64_t first, std::uint64_t size) const {

@@ -21,6 +21,12 @@ public:
   /// `encoded` must be a valid message.
   message(const bytes& encoded, bytes id, std::uint64_t key)
     : message(frame_message(decode_message(encoded).value()), std::move(id), key) {}
+  /// The same message for the subscribers of a topic with a key.
+  message(const message& sealed, std::string plain)
+    : frame_(sealed.frame_), id_(sealed.id_), key_(sealed.key_), fields_(sealed.fields_),
+      author_(sealed.author_), plain_(std::move(plain)) {
+    fields_.data = as_bytes(plain_);
+  }
   message(const message&) = delete;
   message& operator=(const message&) = delete;
 
@@ -39,6 +45,7 @@ private:
   std::uint64_t key_;
   message_view fields_;
   peer_id author_;
+  std::string plain_;
 };
 
 using message_ptr = std::shared_ptr<const message>;

@@ -166,6 +166,23 @@ verdict_on_setting read_addresses(const section_values& values, configuration& i
   return {};
 }
 
+/// The errors do not quote an entry, as it has a secret.
+verdict_on_setting read_keys(const section_values& values, configuration& into) {
+  for (std::size_t number = 1; const auto& text : values.list("keys")) {
+    const scoped_entry entry{text};
+    const auto key = shared_key::parse(entry.value);
+    if (!key || entry.topic.value_or("").empty())
+      return unexpected(explained{fmt::format("pubsub.keys: entry {} is not TOPIC:KEY with 64 hexadecimal "
+                                              "digits (`openssl rand -hex 32` makes a key)",
+                                              number)});
+    if (!into.keys.emplace(*entry.topic, *key).second)
+      return unexpected(
+        explained{fmt::format("pubsub.keys: entry {} is a second one for its topic", number)});
+    ++number;
+  }
+  return {};
+}
+
 verdict_on_setting check_scores(const configuration& chosen) {
   const auto& scoring = chosen.all_topics.scoring;
   const auto check = [&](const std::string& scope, const topic_scoring& topic) {
@@ -189,6 +206,9 @@ std::vector<setting> configuration::settings() {
   return {
     setting{"signed", "sign messages, and refuse those without signature; the same on all nodes of a topic",
             true},
+    setting{"keys", "encrypt the messages of these topics, each as TOPIC:KEY with 64 hexadecimal digits",
+            none}
+      .as_secret(),
     setting{"keep_subscriptions",
             "the console's subscriptions outlive a restart; in a cluster, the default is true", false},
     setting{"d", "peers that a node exchanges all messages of a topic with", std::uint64_t{usual.d}}.range(
@@ -239,6 +259,7 @@ expected<configuration, explained> configuration::read(const section_values& val
     })
     .and_then([&] { return read_addresses(values, chosen); })
     .and_then([&] { return read_lists(values, chosen); })
+    .and_then([&] { return read_keys(values, chosen); })
     .and_then([&] { return check_scores(chosen); })
     .map([&] { return chosen; });
 }

@@ -6,6 +6,7 @@
 #include "actors/runtime/setting.hpp"
 #include "messages/types/multiaddr.hpp"
 
+#include "messages/crypto/shared_key.hpp"
 #include <set>
 
 namespace troupe::pubsub {
@@ -21,6 +22,7 @@ struct configuration {
   std::map<std::string, parameters> by_topic; ///< of those that differ
   std::map<peer_id, multiaddr> direct_peers;  ///< see member::direct
   std::set<std::string> shared_addresses;     ///< see scoreboard::options
+  std::map<std::string, shared_key> keys;     ///< by topic
 };
 
 } // namespace troupe::pubsub

@@ -144,10 +144,12 @@ topic_handle state::ensure(self_pointer self, const std::string& topic) {
       options.with_signatures = own->with_signatures;
       options.with = own->with;
     }
+    const auto& keys = with->settings.keys;
     const auto made =
       spawn_topic(system, context,
                   {std::move(options), with->links.desk, topic_owner{self}, with->kept->topic_counts,
-                   with->kept->users->of(topic), [news = with->links.news] { news("pubsub"); }});
+                   with->kept->users->of(topic), [news = with->links.news] { news("pubsub"); },
+                   keys.contains(topic) ? std::optional{keys.at(topic)} : std::nullopt});
     send(self, made, users_changed{});
     if (places[topic].lives++ > 0)
       send(self, handle<takes<topic_restarted>>{self}, topic_restarted{topic});

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/pubsub/topic_actor.hpp"
 
+#include "actors/pubsub/topic_key.hpp"
 #include "actors/runtime/shell/shell.hpp"
 #include "messages/types/fifo.hpp"
 
@@ -28,6 +29,7 @@ struct topic_wiring {
   boost::unordered_flat_map<std::uint64_t, std::shared_ptr<submission>> publishing = {};
   std::vector<topic::judge> to_judge = {};
   bool is_in_batch = false; ///< the validators are asked when it ends
+  bool has_met_stranger = false; ///< A message has come that the topic's key does not open.
 
   void operator()(mesh::send_rpc order) const {
     if (const auto known = peers.find(order.to); known != peers.end())
@@ -46,7 +48,8 @@ struct topic_wiring {
     if (!is_in_batch)
       ask_validators();
   }
-  void operator()(const topic::deliver& order) const;
+  void operator()(const topic::deliver& order);
+  message_ptr readable(const message_ptr& came);
   void operator()(const topic::published& done);
   void operator()(const topic::lost& one) { publishing.erase(one.seqno); } // which answers with an error
   void operator()(const topic::refused& one) { answer(one.seqno, unexpected(explained{not_accepted})); }
@@ -131,11 +134,25 @@ void topic_wiring::failed(const std::exception& why) const {
                                    fmt::format("a subscriber or validator has failed: {}", why.what()));
 }
 
-void topic_wiring::operator()(const topic::deliver& order) const {
+/// Null if the topic has a key, and the author has used none or another one.
+message_ptr topic_wiring::readable(const message_ptr& came) {
+  auto plain = with.key ? opened(*came, *with.key) : came;
+  if (!plain && !std::exchange(has_met_stranger, true))
+    self->state.core->context().line(
+      log_level::warn,
+      "a message does not fit the key of this topic, so no subscriber gets it (its author needs the "
+      "same entry in pubsub.keys). Further ones are not logged");
+  return plain;
+}
+
+void topic_wiring::operator()(const topic::deliver& order) {
+  const auto what = readable(order.what);
+  if (!what)
+    return;
   topic_counters::add(with.counters->delivered);
   for (const auto all = with.users->subscribers.now(); const auto& [id, on_message] : *all)
     try {
-      on_message(order.what);
+      on_message(what);
     } catch (const std::exception& why) {
       failed(why);
     }
@@ -174,8 +191,13 @@ void topic_wiring::ask_validators() {
       tell(verdict::accept);
       continue;
     }
+    auto what = readable(order.what);
+    if (!what) {
+      tell(verdict::ignore);
+      continue;
+    }
     const auto all = std::make_shared<jury>(validators->size(), tell);
-    questions.push_back({std::move(order.what), order.from, [all](verdict how) { all->take(how); }});
+    questions.push_back({std::move(what), order.from, [all](verdict how) { all->take(how); }});
   }
   for (const auto& [id, judge] : *validators)
     try {
@@ -209,6 +231,11 @@ void topic_state::publish_waiting() {
     topic_counters::add(counters.published);
     const auto seqno = ++counters.last_seqno;
     core->own().publishing.emplace(seqno, std::move(next.who));
+    if (const auto& with = core->own().with; with.key) {
+      const auto context =
+        context_of(with.options.name, with.options.with_signatures ? with.options.self : peer_id{});
+      next.data = to_bytes(as_bytes(with.key->seal_message(next.data, context, seqno)));
+    }
     core->feed(topic::publish{std::move(next.data), seqno, next.is_valid});
   }
 }
@@ -223,7 +250,9 @@ topic_inside::behavior_type topic_actor(topic_pointer self, node_context context
   auto& core = state.core.emplace(self, context, setup.desk, topic{setup.options, context.rng},
                                   topic_wiring{self, setup});
   core.start();
-  return {[&state, &core, message_max = setup.options.with.message_max](publish_order& order) {
+  const auto room = setup.options.with.message_max;
+  const auto message_max = room - std::min(room, setup.key ? shared_key::message_overhead : 0);
+  return {[&state, &core, message_max](publish_order& order) {
             if (core.machine().subscribers() == 0)
               return order.who->end(unexpected(explained{nobody_listens}));
             if (order.data.size() > message_max)

@@ -5,6 +5,7 @@
 #include "actors/peer/stream_interface.hpp"
 #include "actors/pubsub/outlets.hpp"
 #include "actors/pubsub/pubsub_interface.hpp"
+#include "messages/crypto/shared_key.hpp"
 
 #include <array>
 
@@ -62,6 +63,7 @@ struct topic_setup {
   std::shared_ptr<topic_counters> counters;
   std::shared_ptr<const topic_users> users;
   std::function<void()> mesh_changed; ///< from any thread
+  std::optional<shared_key> key = {};
 };
 
 topic_handle spawn_topic(caf::actor_system& system, const node_context& context, topic_setup setup);

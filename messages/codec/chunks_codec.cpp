@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "messages/codec/chunks_codec.hpp"
 
+#include "messages/codec/packed.hpp"
 #include "messages/codec/signing.hpp"
 
 #include <cstring>
+#include <ranges>
 
 namespace troupe::chunks {
 
@@ -16,6 +18,23 @@ std::vector<digest> hashes_in(const wire::StreamOffered& offer) {
   if (!hashes.empty())
     std::memcpy(hashes.data(), offer.hashes()->data(), hashes.size() * sizeof(digest));
   return hashes;
+}
+
+std::vector<digest> claims_in(const wire::StreamOffered& offer) {
+  std::vector<digest> claims(offer.hashes()->size() / sizeof(digest));
+  std::span rest{claims};
+  for (unpacker runs{bytes_in(offer.claims())}; runs.good() && !runs.done();) {
+    const auto run = rest.first(std::min<std::size_t>(runs.u16(), rest.size()));
+    digest claim{};
+    std::ranges::copy(runs.raw(claim.size()), claim.begin());
+    std::ranges::fill(run, claim);
+    rest = rest.subspan(run.size());
+  }
+  return claims;
+}
+
+digest claim_in(const wire::StreamInvite& invite) {
+  return invite.claim() ? from_wire(*invite.claim()) : digest{};
 }
 
 bool is_wanted(const wire::StreamWanted& answer, std::size_t place) {
@@ -38,13 +57,25 @@ chunk_ptr feed_follow_frame(const digest& feed) {
   return make_frame(wire::CreateFeedFollow, &field);
 }
 
+chunk_ptr invite_frame(const stream_name& stream, std::uint64_t epoch, std::uint64_t last,
+                       const digest& claim) {
+  const auto field = to_wire(claim);
+  return make_frame(wire::CreateStreamInviteDirect, stream.name.c_str(), &stream.key, epoch, last,
+                    claim == digest{} ? nullptr : &field);
+}
+
 chunk_ptr offered_frame(std::uint32_t id, std::uint64_t first, std::uint64_t last, std::uint64_t newest,
-                        const std::vector<digest>& hashes, const bytes& proof) {
+                        const std::vector<digest>& hashes, const bytes& proof,
+                        const std::vector<digest>& claims) {
   bytes joined;
   for (const auto& hash : hashes)
     joined.insert(joined.end(), hash.begin(), hash.end());
+  packer packed;
+  for (const auto run : claims | std::views::chunk_by(std::equal_to{}))
+    packed.u16(static_cast<std::uint16_t>(run.size())).raw(run.front());
+  const auto runs = packed.take();
   return make_frame(wire::CreateStreamOfferedDirect, id, first, last, newest, &joined,
-                    proof.empty() ? nullptr : &proof);
+                    proof.empty() ? nullptr : &proof, runs.empty() ? nullptr : &runs);
 }
 
 chunk_ptr wanted_frame(std::uint32_t id, const std::vector<bool>& wanted, std::uint64_t first,

@@ -51,6 +51,8 @@ constexpr std::size_t span_size = 8;          ///< bytes before the content of a
 constexpr std::size_t chunk_data_max = 4'112; ///< bytes of a chunk with its span, and a marker
 constexpr std::size_t batch_max = 512;        ///< hashes in one offer
 constexpr std::size_t proof_max = 8'192;      ///< bytes
+constexpr std::size_t claim_runs_max = 128;   ///< in one offer
+constexpr std::size_t claim_run_size = 2 + sizeof(digest); ///< bytes
 
 /// It stands for the kinds of chunks that a node knows. A peer that knows fewer would confirm chunks that it
 /// has not stored, so its messages are not valid.
@@ -86,7 +88,8 @@ bool is_valid(const Table& message) {
   if constexpr (requires { message.hashes(); })
     good &= message.hashes()->size() % sizeof(digest) == 0 && message.first() <= message.last() &&
             message.hashes()->size() <= batch_max * sizeof(digest) &&
-            bytes_in(message.proof()).size() <= proof_max;
+            bytes_in(message.proof()).size() <= proof_max &&
+            bytes_in(message.claims()).size() <= claim_runs_max * claim_run_size;
   if constexpr (requires { message.first(); })
     good &= message.last() == 0 || message.first() <= message.last();
   if constexpr (requires { message.wanted(); })
@@ -102,6 +105,9 @@ stream_name stream_in(const auto& message) {
 }
 digest address_in(const wire::ChunkRequest& request);
 std::vector<digest> hashes_in(const wire::StreamOffered& offer);
+/// One for each hash. A chunk without a claim has only zeros.
+std::vector<digest> claims_in(const wire::StreamOffered& offer);
+digest claim_in(const wire::StreamInvite& invite);
 /// Whether the hash at this place of the offer is wanted.
 bool is_wanted(const wire::StreamWanted& answer, std::size_t place);
 
@@ -112,16 +118,16 @@ chunk_ptr request_frame(std::uint64_t id, const digest& address, std::uint8_t ho
 inline chunk_ptr answer_frame(std::uint64_t id, const bytes* chunk) {
   return make_frame(wire::CreateChunkAnswerDirect, id, chunk);
 }
-inline chunk_ptr invite_frame(const stream_name& stream, std::uint64_t epoch, std::uint64_t last) {
-  return make_frame(wire::CreateStreamInviteDirect, stream.name.c_str(), &stream.key, epoch, last);
-}
+chunk_ptr invite_frame(const stream_name& stream, std::uint64_t epoch, std::uint64_t last,
+                       const digest& claim = {});
 inline chunk_ptr subscribe_frame(std::uint32_t id, const stream_name& stream, std::uint64_t first,
                                  std::uint64_t last) {
   return make_frame(wire::CreateStreamSubscribeDirect, id, stream.name.c_str(), &stream.key, first, last,
                     chunks_version);
 }
 chunk_ptr offered_frame(std::uint32_t id, std::uint64_t first, std::uint64_t last, std::uint64_t newest,
-                        const std::vector<digest>& hashes, const bytes& proof = {});
+                        const std::vector<digest>& hashes, const bytes& proof = {},
+                        const std::vector<digest>& claims = {});
 chunk_ptr wanted_frame(std::uint32_t id, const std::vector<bool>& wanted, std::uint64_t first,
                        std::uint64_t last, bool more);
 inline chunk_ptr unsubscribe_frame(std::uint32_t id) {

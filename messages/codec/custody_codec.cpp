@@ -49,7 +49,9 @@ struct frame_maker {
     return packed(wire::CreateCustodyApplicationDirect, terms);
   }
   chunk_ptr operator()(const challenge& question) const {
-    return packed(wire::CreateCustodyChallengeDirect, question);
+    const auto field = pack(question);
+    return make_frame(wire::CreateCustodyChallengeDirect, &field,
+                      question.parent.empty() ? nullptr : &question.parent);
   }
   chunk_ptr operator()(const testimony& answer) const {
     return packed(wire::CreateCustodyAnswerDirect, answer);
@@ -146,7 +148,11 @@ std::optional<custody_message> message_in(const wire::CustodyDecision& table) {
 }
 
 std::optional<custody_message> message_in(const wire::CustodyChallenge& table) {
-  return unpack<challenge>(bytes_in(table.challenge()));
+  auto question = unpack<challenge>(bytes_in(table.challenge()));
+  if (!question || bytes_in(table.parent()).size() > chunk_data_max)
+    return std::nullopt;
+  question->parent = to_bytes(bytes_in(table.parent()));
+  return question;
 }
 
 std::optional<custody_message> message_in(const wire::CustodyAnswer& table) {

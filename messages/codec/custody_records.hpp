@@ -101,6 +101,8 @@ struct challenge {
   /// the answer later.
   digest duty{};
   bool prefers_pointer = false;
+  /// The chunk above this one if it has parity, so that the node can repair a loss. It is not signed.
+  bytes parent = {};
 };
 
 /// With neither a chunk nor a pointer, it says "missing".

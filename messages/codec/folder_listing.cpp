@@ -125,29 +125,51 @@ expected<entry, explained> parse_listed(std::string_view line, store_kind store)
   return listed;
 }
 
-expected<std::vector<entry>, explained> parse_listing(std::string_view text, store_kind store) {
-  if (!text.starts_with(listing_head) || !text.ends_with('\n') || text.size() > listing_size_max)
-    return invalid_listing("it lacks its first line or its last newline, or has more than 4 MiB");
-  std::vector<entry> entries;
-  for (text.remove_prefix(listing_head.size()); !text.empty();) {
+expected<listing_part, explained> parse_part(std::string_view text, std::uint64_t first, std::uint64_t size,
+                                             store_kind store, std::size_t count) {
+  const auto end = first + text.size();
+  if ((first == 0 && !text.starts_with(listing_head)) ||
+      (end == size && !text.empty() && !text.ends_with('\n')))
+    return invalid_listing("it lacks its first line or its last newline");
+  text.remove_prefix(first == 0 ? listing_head.size() : 0);
+  listing_part part;
+  while (part.entries.size() < count && text.contains('\n')) {
     auto next = parse_listed(take_until(text, '\n'), store);
     if (!next)
       return unexpected(next.error());
-    if (!entries.empty() && entries.back().name >= next->name)
-      return invalid_listing(fmt::format("\"{}\" occurs twice, or in the wrong order", next->name));
-    entries.push_back(*std::move(next));
+    if (!part.entries.empty() && part.entries.back().name >= next->name)
+      return misplaced(next->name);
+    part.entries.push_back(*std::move(next));
   }
-  return entries;
+  if (part.entries.size() < count && text.size() > listing_line_max)
+    return invalid_listing("a line is too long");
+  part.next = end - text.size();
+  return part;
 }
 
-expected<void, explained> check_limits(std::size_t levels, std::uint64_t entries, std::size_t path_listings) {
+unexpected<explained> misplaced(const std::string& name) {
+  return invalid_listing(fmt::format("\"{}\" occurs twice, or in the wrong order", name));
+}
+
+expected<std::vector<entry>, explained> parse_listing(std::string_view text, store_kind store) {
+  return parse_part(text, 0, text.size(), store, entries_max + 1).and_then([](listing_part all) {
+    return check_limits(0, all.entries.size()).map([&] { return std::move(all.entries); });
+  });
+}
+
+expected<void, explained> check_limits(std::size_t levels, std::uint64_t entries) {
   if (levels > levels_max)
     return unexpected(explained{fmt::format("the folder has more than {} levels", levels_max)});
   if (entries > entries_max)
     return unexpected(explained{"the folder has more than a million entries"});
-  if (path_listings > path_listings_max)
-    return unexpected(explained{"folders within each other have more than 32 MiB of listings"});
   return {};
+}
+
+std::pair<std::string, std::string> split_path(std::string_view path) {
+  while (path.starts_with('/') || path.starts_with("./") || path == ".")
+    path.remove_prefix(1);
+  const auto name = path.substr(0, path.find('/'));
+  return {std::string{name}, std::string{path.substr(name.size())}};
 }
 
 } // namespace troupe::folders

@@ -12,10 +12,9 @@
 namespace troupe::folders {
 
 constexpr std::string_view listing_head = "troupe-folder 1\n";
-constexpr std::size_t listing_size_max = 4U << 20U; ///< bytes
-/// Bytes of the listings above one entry. A reader has all of them in memory.
-constexpr std::size_t path_listings_max = 32U << 20U;
-constexpr std::size_t levels_max = 64; ///< folders within each other, with the outermost one
+constexpr std::size_t listing_line_max = 352;         ///< bytes, with the longest name
+constexpr std::size_t listing_size_max = 352U << 20U; ///< bytes; enough for entries_max of those lines
+constexpr std::size_t levels_max = 64;                ///< folders within each other, with the outermost one
 constexpr std::uint64_t entries_max = 1'000'000;
 constexpr std::size_t entry_name_max = 255;  ///< bytes
 constexpr std::size_t link_size_max = 4'095; ///< Bytes of a target, as in Linux.
@@ -62,11 +61,25 @@ expected<entry, explained> parse_line(std::string_view line, store_kind store);
 /// Parses a line of a stored listing. Unlike parse_line(), it checks that the size fits the address and kind.
 expected<entry, explained> parse_listed(std::string_view line, store_kind store);
 unexpected<explained> invalid_listing(const std::string& why);
+/// The error for an entry whose name is not behind that of the entry before it.
+unexpected<explained> misplaced(const std::string& name);
 
+/// Some entries of a listing, in its order.
+struct listing_part {
+  std::vector<entry> entries;
+  std::uint64_t next = 0; ///< the byte of the listing at which the next entry begins, or its size
+};
+/// Parses up to `count` whole lines of `text`, which begins at the byte `first` of a listing with `size`
+/// bytes.
+expected<listing_part, explained> parse_part(std::string_view text, std::uint64_t first, std::uint64_t size,
+                                             store_kind store, std::size_t count = SIZE_MAX);
 /// Accepts only the one spelling of a listing, with safe names in the right order.
 expected<std::vector<entry>, explained> parse_listing(std::string_view text, store_kind store);
 
 /// The error for a folder that is over one of the limits, if it is.
-expected<void, explained> check_limits(std::size_t levels, std::uint64_t entries, std::size_t path_listings);
+expected<void, explained> check_limits(std::size_t levels, std::uint64_t entries);
+
+/// The first name of a path, and the rest.
+std::pair<std::string, std::string> split_path(std::string_view path);
 
 } // namespace troupe::folders

@@ -49,7 +49,7 @@ pack_result pack_reader::take_line(std::string_view line) {
   current_ = *std::move(next);
   if (std::exchange(names_.back(), current_.name) >= current_.name)
     return unexpected(explained{path() + " occurs twice, or the names are not sorted by their bytes"});
-  if (const auto fits = check_limits(names_.size() + (current_.is_folder() ? 1 : 0), ++entries_, 0); !fits)
+  if (const auto fits = check_limits(names_.size() + (current_.is_folder() ? 1 : 0), ++entries_); !fits)
     return unexpected(explained{path() + ": " + fits.error().text});
   if (current_.is_folder())
     return begin(current_, 0).map([&] { names_.emplace_back(); });
@@ -71,10 +71,10 @@ pack_result folder_cutter::begin(const entry& next, std::uint64_t skipped) {
     small_.emplace_back(next, "");
     return {};
   }
-  return pass_small_on().map([&] {
-    if (next.is_folder())
-      open_.push_back({next.name});
-  });
+  pass_small_on();
+  if (next.is_folder())
+    open_.push_back({next.name});
+  return {};
 }
 
 pack_result folder_cutter::content(std::string_view piece) {
@@ -86,53 +86,40 @@ pack_result folder_cutter::content(std::string_view piece) {
 }
 
 pack_result folder_cutter::end_file(const entry& file) {
-  if (!small_.empty())
-    return small_.size() < sha256_lanes ? pack_result{} : pass_small_on();
-  return list({file.kind, file.size, file.size > 0 ? files_.finish() : digest{}, file.name});
+  if (small_.empty())
+    list({file.kind, file.size, file.size > 0 ? files_.finish() : digest{}, file.name});
+  else if (small_.size() == sha256_lanes)
+    pass_small_on();
+  return {};
 }
 
 /// Must come before any other entry is cut, or the listing would lose its order.
-pack_result folder_cutter::pass_small_on() {
+void folder_cutter::pass_small_on() {
   if (small_.empty())
-    return {};
+    return;
   const auto files = std::exchange(small_, {});
   std::vector<byte_view> contents;
   contents.reserve(files.size());
   for (const auto& [file, content] : files)
     contents.push_back(as_bytes(content));
   const auto hashes = files_.add_small(contents);
-  pack_result listed;
-  for (std::size_t i = 0; listed && i < files.size(); ++i)
-    listed = list({files[i].first.kind, files[i].first.size, hashes.at(i), files[i].first.name});
-  return listed;
+  for (std::size_t i = 0; i < files.size(); ++i)
+    list({files[i].first.kind, files[i].first.size, hashes.at(i), files[i].first.name});
 }
 
 pack_result folder_cutter::end_folder() {
-  if (auto listed = pass_small_on(); !listed)
-    return listed;
+  pass_small_on();
   const auto folder = std::move(open_.back());
   open_.pop_back();
   files_.add(as_bytes(folder.listing));
   root_ = files_.finish();
-  if (open_.empty())
-    return {};
-  open_.back().below = std::max(open_.back().below, folder.listing.size() + folder.below);
-  return list({entry_kind::folder, folder.listing.size(), root_, folder.name});
+  if (!open_.empty())
+    list({entry_kind::folder, folder.listing.size(), root_, folder.name});
+  return {};
 }
 
-pack_result folder_cutter::list(const entry& stored) {
-  if (open_.back().listing.append(line_of(stored, store())).size() > listing_size_max) {
-    std::string folders; // The reader may have gone on to a later entry, so path() would not do.
-    for (const auto& each : std::span{open_}.subspan(1))
-      folders += each.name + '/';
-    return unexpected(
-      explained{folders + stored.name +
-                ": its folder has too many entries for a listing of 4 MiB (move some into subfolders)"});
-  }
-  auto on_path = open_.back().below;
-  for (const auto& folder : open_)
-    on_path += folder.listing.size();
-  return check_limits(0, 0, on_path);
+void folder_cutter::list(const entry& stored) {
+  open_.back().listing.append(line_of(stored, store()));
 }
 
 expected<digest, explained> folder_cutter::finish() const {

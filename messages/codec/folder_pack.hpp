@@ -75,14 +75,13 @@ private:
   struct open_folder {
     std::string name = {};
     std::string listing{listing_head};
-    std::size_t below = 0; ///< the most bytes of listings on a path below it
   };
   pack_result begin(const entry& next, std::uint64_t skipped) override;
   pack_result content(std::string_view piece) override;
   pack_result end_file(const entry& file) override;
   pack_result end_folder() override;
-  pack_result list(const entry& stored);
-  pack_result pass_small_on();
+  void list(const entry& stored);
+  void pass_small_on();
 
   file_cutter files_;
   std::vector<open_folder> open_{1};

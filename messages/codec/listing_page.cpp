@@ -44,4 +44,15 @@ expected<std::optional<entry>, explained> listing_page::find(std::string_view na
     .map([](entry listed) { return std::optional{std::move(listed)}; });
 }
 
+std::string page_search::why_absent() const {
+  return "the folder has no entry \"" + printable(name_, entry_name_max) + "\"";
+}
+
+expected<std::optional<entry>, explained> page_search::take(const listing_page& read, store_kind store) {
+  const auto middle = page();
+  end_ = read.ends_before(name_) ? end_ : middle;
+  first_ = std::min(read.begins_after(name_) ? first_ : middle + 1, end_);
+  return read.find(name_, store);
+}
+
 } // namespace troupe::folders

@@ -41,4 +41,23 @@ private:
   std::vector<line> lines_;
 };
 
+/// A binary search for one name over the pages of a listing.
+class page_search {
+public:
+  page_search(std::string name, std::uint64_t listing_size)
+    : name_(std::move(name)), end_(listing_page::count_in(listing_size)) {}
+
+  /// Whether the listing is known to lack the name.
+  bool is_over() const { return first_ == end_; }
+  std::string why_absent() const;
+  /// The page that take() needs next.
+  std::uint64_t page() const { return first_ + ((end_ - first_) / 2); }
+  expected<std::optional<entry>, explained> take(const listing_page& read, store_kind store);
+
+private:
+  std::string name_;
+  std::uint64_t first_ = 0;
+  std::uint64_t end_;
+};
+
 } // namespace troupe::folders

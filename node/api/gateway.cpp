@@ -47,7 +47,7 @@ expected<gateway, explained> gateway::start(const service_host& on, const option
   if (!certificate)
     return unexpected(explained{"the gateway: " + certificate.error().text});
   transport::http_limits limits;
-  limits.connections = 256;                       // each can make the node hold a listing of 4 MiB
+  limits.connections = 256;                       // each can make the node hold a page of 4 MiB
   limits.request_time = std::chrono::seconds{30}; // a browser does not try again, and a path has many steps
   const auto serve = [handler = started.handler_](const http_request& asked, http_reply reply) {
     (*handler->serve.load())(asked, std::move(reply));

@@ -94,9 +94,11 @@ expected<node_config, explained> config_of(const worker::options& with, const st
   config_sources from;
   if (const auto file = with.folder / "node.toml"; std::filesystem::exists(file))
     from.file = file.string();
-  if (name.empty())
-    from.variables = environment_variables();
-  else // A whole node has no API, and would refuse settings whose counterparts are in variables.
+  from.variables = environment_variables();
+  if (!name.empty()) // Without its keys, a whole node would publish in plain text.
+    std::erase_if(from.variables, [](const auto& one) { return one.first != "TROUPE_PUBSUB_KEYS"; });
+  if (!name
+         .empty()) // A whole node has no API, and would refuse settings whose counterparts are in variables.
     for (const std::string key :
          {"node.api", "node.api_read_token", "node.api_call_token", "node.api_certificate", "node.api_key"})
       from.flags.insert(from.flags.end(), {key, std::string{key == "node.api" ? "off" : ""}});

@@ -136,8 +136,10 @@ folder_choice.addEventListener("change", async () => {
   folder_choice.value = "";
 });
 document.getElementById("files-browse").addEventListener("click",
-  () => get.reportValidity() && folder.browse(get.querySelector("input").value.trim()));
+  () => get.reportValidity() && folder.browse(get.querySelector("input").value.trim().replace(folder.private_key, "")));
 search_form(get, document.getElementById("files-found"), async address => {
+  if (folder.private_key.test(address))
+    return ["This file is private. Its key stays out of the node, so read it with ", make("code", {}, "troupe get"), "."];
   if (/^feed:|\//.test(address)) {
     folder.browse(address);
     return "";
@@ -150,7 +152,7 @@ search_form(get, document.getElementById("files-found"), async address => {
   await load(path, "POST"); // this does not wait for a peer that has the file
   const size = await find_file(path);
   // So far, only the listing of a folder has come.
-  const is_folder = (await load_if_there(`files/${encodeURIComponent(address)}?format=json`))?.kind === "folder";
+  const is_folder = (await load_if_there(`files/${encodeURIComponent(address)}?format=json&limit=0`))?.kind === "folder";
   if (is_folder)
     await load(`${path}/pin`, "POST");
   refresh_now();

@@ -5,7 +5,8 @@ import {arrow_keys, make} from "./elements.js";
 import {count_text, size_text} from "./text.js";
 import {link_to_file, request_ok, teller} from "./transfer.js";
 
-const page_size = 200; // rows; a folder can have 300,000 entries
+export const private_key = /#[\da-f]{64}/i;
+const page_size = 200; // rows; an answer can have 400,000 entries
 
 const at = name => document.getElementById(`folder-${name}`);
 const search = /** @type {HTMLInputElement} */ (at("search"));
@@ -74,7 +75,7 @@ export async function show(names) {
     at("address").textContent = shown.address ?? "";
     at("tools").hidden = !shown.entries;
     at("content").hidden = false;
-    tell("");
+    tell(shown.next ? `These are the first ${shown.entries?.length} entries. "troupe ls" lists all.` : "");
   } catch (error) {
     if (!signal.aborted)
       tell(error.message, true);

@@ -5,8 +5,7 @@
 /** @typedef {Map<string, Folder | File | FileSystemEntry>} Folder */
 
 // The limits of messages/codec/folder_listing.hpp.
-const name_max = 255, levels_max = 64, entries_max = 1_000_000, listing_max = 4 * 2 ** 20;
-const listing_head = "troupe-folder 1\n";
+const name_max = 255, levels_max = 64, entries_max = 1_000_000;
 // Each read and each slice costs a round trip to another process of the browser.
 const opened_together = 64, small_size = 65_536;
 
@@ -85,18 +84,17 @@ function problem_of({name, bytes}, content, level) {
 /**
  * Returns the pack and the hidden entries that it leaves out, or else a sentence about each entry that cannot be stored.
  * @param {Folder | FileSystemEntry} outermost
- * @param {number} address_length in the store, as the size of a listing depends on it
  * @param {(entries: number) => void} progress may throw to end this
  * @returns {Promise<{pack?: Blob, problems: string[], hidden?: string[]}>}
  */
-export async function make_pack(outermost, address_length, progress) {
+export async function make_pack(outermost, progress) {
   const pieces = [], problems = [], hidden = [];
   let entries = 0;
   async function add_folder(folder, path) {
     const all = sorted_names(folder), names = all.filter(each => !is_hidden(each));
     for (const {name} of all.filter(is_hidden))
       hidden.push([...path, name].join("/"));
-    let listing = listing_head.length, opened = [];
+    let opened = [];
     for (const [i, each] of names.entries()) {
       if (++entries > entries_max)
         throw new Error("it has more than a million entries");
@@ -111,13 +109,10 @@ export async function make_pack(outermost, address_length, progress) {
       }
       const kind = content instanceof Map ? "folder" : "file";
       pieces.push(...kind === "file" ? [`file ${content.size} - ${each.name}\n`, content] : [`folder 0 - ${each.name}\n`]);
-      const size = kind === "file" ? content.size : await add_folder(content, [...path, each.name]);
-      listing += `${kind} ${size}  ${each.bytes}\n`.length + (size ? address_length : 1);
+      if (kind === "folder")
+        await add_folder(content, [...path, each.name]);
     }
-    if (listing > listing_max)
-      problems.push(`${JSON.stringify(path.join("/") || ".")} has too many entries: its listing would have more than 4 MiB`);
     pieces.push("end\n");
-    return listing;
   }
   await add_folder(await open_entry(outermost), []);
   return problems.length ? {problems} : {pack: new Blob(pieces), problems, hidden};

@@ -7,10 +7,10 @@ import {count_text, share_text, size_text} from "./text.js";
 import {add_pack} from "./transfer.js";
 
 const problems_max = 100; // that are shown
-const stores = {
-  blocks: {query: "", address_length: 52},
-  overlay: {query: "?overlay=true", address_length: 64},
-  parity: {query: "?overlay=true&parity=32", address_length: 64}, // as much as `troupe put --parity`
+const queries = { // by store
+  blocks: "",
+  overlay: "?overlay=true",
+  parity: "?overlay=true&parity=32", // as much as `troupe put --parity`
 };
 
 const store = /** @type {HTMLSelectElement} */ (document.getElementById("folder-store"));
@@ -41,13 +41,13 @@ function show_sent(sent, size) {
  * @param {import("./folder_pack.js").Folder | FileSystemEntry} folder
  */
 export async function add_folder(name, folder) {
-  const {query, address_length} = stores[store.value], stop = new AbortController();
+  const query = queries[store.value], stop = new AbortController();
   sending.querySelector("button").onclick = () => stop.abort(new Error("you cancelled it"));
   bar.removeAttribute("value");
   caption.textContent = "";
   sending.hidden = false;
   try {
-    const {pack, problems, hidden} = await make_pack(folder, address_length, entries => {
+    const {pack, problems, hidden} = await make_pack(folder, entries => {
       stop.signal.throwIfAborted();
       caption.textContent = `checking entry ${count_text(entries)}`;
     });

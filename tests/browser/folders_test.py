@@ -107,13 +107,12 @@ class Folders(WithFiles):
         )
         self.assertEqual([], self.fake.packs)
 
-    def test_unreadable_files_long_names_and_long_listings_are_named(self):
+    def test_unreadable_files_and_long_names_are_named(self):
         self.open()
         problems = self.browser.run("""import("./page/folder_pack.js").then(({make_pack}) => make_pack(new Map([
             ["gone", {isFile: true, file: (_, fail) => fail(new Error())}],
-            ["wide", new Map(Array.from({length: 13000}, (_, i) => [String(i).padEnd(255, "x"), new Map()]))],
-            ["é".repeat(128), new Map()]]), 64, () => {}))""")["problems"]
-        for problem, part in zip(problems, ('"gone" cannot be read', '"wide" has too many', "255 bytes"), strict=True):
+            ["é".repeat(128), new Map()]]), () => {}))""")["problems"]
+        for problem, part in zip(problems, ('"gone" cannot be read', "255 bytes"), strict=True):
             self.assertIn(part, problem)
 
     def test_upload_shows_progress_and_is_cancelled_or_refused(self):

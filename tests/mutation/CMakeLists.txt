@@ -95,6 +95,9 @@ troupe_mutation(false_part_paid SOURCE actors/blocks/payments/purchases.cpp
 troupe_mutation(unmended_record SOURCE actors/store/segments/value_log.cpp
   EXPRESSION "mend_record(damaged)" BECOMES "mend_record(byte_view{damaged}.first(0))"
   SCENARIO stores-flipped-bits CHECK damage-small SEEDS 20)
+troupe_mutation(second_claim_unlisted SOURCE actors/chunks/store/chunk_intake.cpp
+  EXPRESSION "needs_listing(offered[i], claim)" BECOMES "store_result<bool>{false}"
+  UNIT_TEST "claims: no lie deletes*")
 troupe_mutation(unrepaired_damage SOURCE actors/chunks/store/chunk_store.cpp
   EXPRESSION "std::exchange(damage_told_, values_->forgotten()) != values_->forgotten()" BECOMES "false"
   SCENARIO uploads-damage CHECK acknowledged-readable SEEDS 20)

@@ -130,6 +130,10 @@ class Scripts(ShortRun):
         [report] = self.script("reads", "--mb 64 --samples 1")
         self.assertEqual(list(report), ["follower", "blocks", "chunks"])
 
+    def test_large_and_private(self):
+        reports = self.script("large_and_private", "--files 1000 --mb 1 --samples 1")
+        self.assertEqual([list(report) for report in reports], [["store", "small", "large", "public", "private"]] * 2)
+
     def test_topic_reader(self):
         [report] = self.script("topic_reader", "--samples 1")
         self.assertEqual(list(report), ["median_ms", "max_ms"])

@@ -246,6 +246,14 @@ class Policies(WithInsurers):
         kill(uploader.process)
         expect((metric(self.holder, "chunks_damaged_total"), self.challenge(self.holder)["held"]), (1, CHUNKS))
 
+    def test_an_insurer_repairs_from_parity_before_it_admits_a_loss(self) -> None:
+        self.insure(self.holder, self.file, "--parity")
+        segment = next(self.holder.folder.glob("chunks/**/*.seg"))
+        with segment.open("r+b") as log:
+            log.seek(log.read().index(DATA[-CHUNK:]))
+            log.write(b"rot")
+        expect((self.challenge(self.holder)["verdict"], metric(self.holder, "chunks_damaged_total")), ("held", 1))
+
     def test_the_damaged_field_of_a_policy_is_named(self) -> None:
         policy = self.insure(self.holder, self.file)
         for field in ("address", "until", "insurer", "insurers", "signature"):

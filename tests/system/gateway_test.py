@@ -116,7 +116,7 @@ class Gateway(WithNodes):
     def test_a_long_list_is_cut_off(self) -> None:
         source = self.folder("long", {str(number): b"" for number in range(2_003)})
         page = ask(self.gateway, f"/{output(self.publisher, 'put', source, *self.store)}/").body
-        expect((page.count(b"<a "), b"3 more entries" in page), (2_000, True))
+        expect((page.count(b"<a "), b"Further entries" in page), (2_000, True))
 
     def test_each_name_of_a_large_folder_is_found_and_no_other(self) -> None:
         names = [f"{number:04}{'x' * 200}" for number in range(0, 1_200, 2)]

@@ -102,6 +102,8 @@ class Relay(socketserver.ThreadingTCPServer):
 
 
 class WithNodes(unittest.TestCase):
+    log_level = "warn"
+
     def setUp(self) -> None:
         self.stack = ExitStack()
         self.addCleanup(self.stack.close)
@@ -111,7 +113,7 @@ class WithNodes(unittest.TestCase):
         """Starts a node, with the data of an earlier one of that name, and waits until it is connected."""
         dialled = [word for peer in peers for word in ("--peer", peer.address)]
         prefix = ["env", *NO_OTHER_PEERS, *settings]
-        node = Node(TROUPE, self.work / name, "--type", "none", *flags, *dialled, prefix=prefix)
+        node = Node(TROUPE, self.work / name, "--type", "none", *flags, *dialled, level=self.log_level, prefix=prefix)
         self.stack.enter_context(node)
         eventually(lambda: self.assertGreaterEqual(node.json("/api/v1/overlay")["connected"], len(peers)))
         return node

@@ -89,6 +89,8 @@ struct file_options : api_options {
   std::uint64_t offset = 0;            ///< bytes
   std::optional<std::uint64_t> length; ///< bytes; empty: up to the end
   std::optional<std::uint64_t> spent_before; ///< What the node had spent when a command with a price began.
+  // for rm
+  bool keeps_copies = false;
   // for gc
   bool all = false;
   // for check

@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// `troupe feed put`, `get`, `follow` and `ls`, and `troupe publish`, through a running node.
+// `troupe feed put`, `get`, `follow` and `ls`, and the flags of `troupe publish`, through a running node.
 #include "messages/codec/folder_listing.hpp"
 #include "messages/codec/hex.hpp"
+#include "messages/codec/private_address.hpp"
+#include "messages/codec/typed_text.hpp"
 #include "messages/codec/utf8.hpp"
 #include "tools/cli/commands.hpp"
+#include "tools/cli/feed_update.hpp"
 #include "tools/cli/file_flags.hpp"
 #include "tools/cli/flag_values.hpp"
 #include "tools/cli/node_job.hpp"
 #include "tools/cli/progress_line.hpp"
-#include "tools/cli/put_command.hpp"
+#include "tools/cli/publish_command.hpp"
 #include "tools/cli/put_source.hpp"
 #include "tools/process/pause.hpp"
 
@@ -16,20 +19,11 @@
 #include <boost/json.hpp>
 #include <fmt/format.h>
 
-#include <filesystem>
 #include <iostream>
 #include <sstream>
 
 namespace troupe::cli {
 namespace {
-
-struct feed_options : api_options {
-  std::string feed; ///< the topic for put, and otherwise the id
-  std::string text = "-";
-  std::optional<unsigned> copies;
-  std::uint64_t number = 0; ///< 0: the latest
-  std::uint64_t count = 0;  ///< 0: no end
-};
 
 bool has_chunk_peers(const api_options& options) {
   const auto state = ask_node(options, "GET", "/overlay");
@@ -75,7 +69,8 @@ void warn_if_only_here(const api_options& options, const std::string& content) {
                   place->in_overlay ? "" : " (or put the content on the network with `troupe publish`)"));
 }
 
-/// `print` gets the answer of the node. Returns the exit code.
+} // namespace
+
 int put_update(const feed_options& options, const std::function<void(const boost::json::object&)>& print) {
   constexpr std::chrono::minutes stored_within{10}; // a light node waits for a full one
   if (options.feed.empty())
@@ -89,6 +84,9 @@ int put_update(const feed_options& options, const std::function<void(const boost
     return fail("feed put", content.error().text);
   if (content->empty()) // `troupe put .. | troupe feed put site` must not take a site away when put fails
     return usage_error("feed put", "the text is empty (has the command failed that should make it?)");
+  if (folders::has_private_address(*content)) // The node refuses it, too, but must not even see the key.
+    return fail("feed put",
+                "the text has the address of a private file with its key, which would become public");
   const http_request request{
     "POST", "/feeds", {{"topic", options.feed}}, {}, whole_body(content->substr(0, small_body_bytes))};
   const auto answer = transfer(options, request, stored_within);
@@ -106,62 +104,14 @@ int put_update(const feed_options& options, const std::function<void(const boost
   return options.copies == 0U ? exit_ok : await_update_copies(options, id, number);
 }
 
+namespace {
+
 int run_feed_put(const feed_options& options) {
   return put_update(options, [&](const boost::json::object& told) {
     std::cout << (options.json
                     ? boost::json::serialize(told)
                     : fmt::format("{} {}", text_in(told, "id"), number_in(told, "number").value_or(0)))
               << '\n';
-  });
-}
-
-/// Returns the link to a feed on the node's gateway, or only feed:ID if the node has no gateway.
-std::string link_to(const api_options& options, const std::string& id) {
-  const auto answer = ask_node(options, "GET", "/gateway");
-  if (!answer)
-    return "feed:" + id;
-  const auto told = boost::json::parse(*answer).as_object();
-  auto base = text_in(told, "url");
-  const auto port = base.substr(base.rfind(':'));
-  const std::string scheme = base.starts_with("https:") ? "https://" : "http://";
-  // Only under these two names does the site get a host of its own.
-  if (const auto domain = text_in(told, "domain"); !domain.empty())
-    base = scheme + domain + (port == (scheme == "http://" ? ":80" : ":443") ? "" : port);
-  else if (base == scheme + "127.0.0.1" + port || base == scheme + "0.0.0.0" + port ||
-           base.starts_with(scheme + "[::"))
-    base = scheme + "localhost" + port;
-  return fmt::format("{}/feed:{}/", base, id);
-}
-
-struct publish_options : content_options {
-  std::string topic;
-};
-
-int run_publish(const publish_options& options) {
-  if (options.topic.empty())
-    return usage_error("publish", "the topic is empty (is a shell variable unset?)");
-  // An empty folder, as after a build that has failed, must not take a site away.
-  if (std::error_code unknown; std::filesystem::is_empty(options.file, unknown))
-    return fail("publish", printable(options.file) + " is empty");
-  feed_options update{{options}, options.topic, "", options.copies};
-  std::string address;
-  const auto stored =
-    put_and_await(options, [&](const std::string& told, const std::string&) { address = told; });
-  if (stored == exit_partial)
-    complain(
-      "publish: the link has not moved, as the new version lacks copies (connect a full node with room "
-      "and publish again, or add --copies 0 to rely on this node alone)");
-  if (stored != exit_ok)
-    return stored;
-  update.text = address;
-  // The name of a single file gives it its type. The slash keeps a blank at the end of that name.
-  if (std::error_code unknown; std::filesystem::is_regular_file(options.file, unknown))
-    update.text += "/" + std::filesystem::path{options.file}.filename().string() + "/";
-  return put_update(update, [&](boost::json::object told) {
-    const auto link = link_to(options, text_in(told, "id"));
-    told["address"] = address;
-    told["link"] = link;
-    std::cout << (options.json ? boost::json::serialize(told) : link) << '\n';
   });
 }
 
@@ -259,13 +209,34 @@ void add_publish(CLI::App& app, std::function<int()>& chosen) {
     "publish", "put a folder on the network under a link that stays the same, and print the link");
   add_api_options(*publish, *options);
   publish->add_flag("--json", options->json, "print JSON only");
-  publish->add_option("folder", options->file, "a site, or any other folder or file")
-    ->required()
+  publish
+    ->add_option("folder", options->file,
+                 "a site, or any other folder or file; left out with --back and --versions")
     ->type_name("DIR");
   publish->add_option("topic", options->topic, "any name; the link follows from it and the node's key")
-    ->required()
     ->type_name("NAME");
   add_content_options(*publish, *options);
+  auto* const keep =
+    publish
+      ->add_option("--keep", options->keep, "keep so many versions if they fit, with the new one. Default: 3")
+      ->type_name("N")
+      ->check(CLI::Range(1U, 1'000'000U));
+  const auto set_back = [options](const std::string& text) {
+    options->goes_back = true;
+    options->back_to = text == "true" ? 0 : typed::parse_number(text).value_or(0);
+    if (text != "true" && options->back_to == 0)
+      throw CLI::ValidationError{"must be a number that --versions shows"};
+  };
+  auto* const back =
+    publish->add_flag("--back")
+      ->description("move the link back to the version before; --back=N: to the version with this number")
+      ->each(set_back)
+      ->excludes(keep);
+  publish
+    ->add_flag("--versions", options->lists_versions,
+               "list the versions that the node keeps, the present one first")
+    ->excludes(back)
+    ->excludes(keep);
   publish->callback([&chosen, options] { chosen = [options] { return run_publish(*options); }; });
 }
 

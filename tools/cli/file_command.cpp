@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // `troupe ls`, `stat`, `rm`, `pin` and `unpin`: which files a running node has, and which it keeps.
-#include "messages/codec/folder_listing.hpp"
+#include "messages/codec/private_address.hpp"
 #include "messages/codec/typed_text.hpp"
 #include "tools/cli/commands.hpp"
 #include "tools/cli/interruption.hpp"
 #include "tools/cli/node_job.hpp"
-#include "tools/cli/progress_line.hpp"
+#include "tools/cli/private_file.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/chrono.h>
@@ -115,14 +115,46 @@ void list_entries(const json::object& place) {
   const auto print = [](const json::object& entry) {
     const auto kind = text_in(entry, "kind");
     const auto name = text_in(entry, "name");
-    std::cout << fmt::format("{:<7}  {:>9}  {}\n", kind,
-                             kind == "folder" ? "-" : size_text(number_in(entry, "size").value()),
-                             name.empty() ? text_in(entry, "address") : name);
+    std::cout << fmt::format(
+      "{:<7}  {:>9}  {}\n", kind, kind == "folder" ? "-" : size_text(number_in(entry, "size").value()),
+      name.empty() && !entry.at("address").is_null() ? text_in(entry, "address") : name);
   };
   if (!place.contains("entries"))
     return print(place);
   for (const auto& entry : place.at("entries").as_array())
     print(entry.as_object());
+}
+
+/// A large folder comes in parts. The later requests name the root, as a feed may change meanwhile.
+int list_folder(const file_options& options) {
+  std::optional<json::object> all;
+  for (std::string path = options.cid, first = "0"; !first.empty();) {
+    const auto answer =
+      ask_node(options, "GET", "/files/" + path, {{"format", "json"}, {"from", first}, {"limit", "20000"}});
+    const auto code = print_answer("ls", answer, false, [&](const json::object& part) {
+      path = json::value_to<std::string>(part.at("root")) + json::value_to<std::string>(part.at("path"));
+      first = number_in(part, "next").transform([](auto next) { return std::to_string(next); }).value_or("");
+      if (!options.json)
+        return list_entries(part);
+      if (!all)
+        all = part;
+      else
+        std::ranges::copy(part.at("entries").as_array(), std::back_inserter(all->at("entries").as_array()));
+    });
+    if (code != exit_ok)
+      return code;
+  }
+  if (all) {
+    all->erase("next");
+    std::cout << json::serialize(*all) << '\n';
+  }
+  return exit_ok;
+}
+
+int list_private(const file_options& options) {
+  const auto told = private_file::open(options).and_then(&private_file::describe);
+  return print_answer("ls", told.map([](const json::object& place) { return json::serialize(place); }),
+                      options.json, list_entries);
 }
 
 // ---- pinned feeds
@@ -257,7 +289,7 @@ void describe_overlay(const json::object& file) {
 
 int run_ls(const file_options& options) {
   if (!options.cid.empty())
-    return print_answer("ls", ask_path(options, options.cid), options.json, list_entries);
+    return folders::is_private(options.cid) ? list_private(options) : list_folder(options);
   const auto blocks = ask_node(options, "GET", "/blocks");
   if (!blocks)
     return fail("ls", blocks.error().text);
@@ -296,6 +328,8 @@ int run_rm(const file_options& options) {
   http_fields query;
   if (place && place->in_overlay && pin_route_of_feed(options.cid))
     query = {{"feed", typed::lower_case(options.cid.substr(options.cid.find(':') + 1, 2 * sizeof(digest)))}};
+  if (place && place->in_overlay && options.keeps_copies)
+    query = {{"keep_copies", "true"}};
   const auto removed =
     place.and_then([&](const file_place& at) { return ask_node(options, "DELETE", at.path, query); });
   const auto was_pinned = unpin_feed(options);

@@ -52,6 +52,12 @@ void add_put(CLI::App& app, std::function<int()>& chosen) {
   add_content_options(put, to);
   auto* const only_hash =
     put.add_flag("--only-hash", to.only_hash, "only print the address: store nothing, and ask no node");
+  put
+    .add_flag("--private", to.is_private,
+              "encrypt it here, with its names. The address then has the key, so only those who get the "
+              "address can read it")
+    ->excludes(type)
+    ->excludes(only_hash);
   const auto refuse_term = [](const std::string& text) {
     const auto term = chunks::custody::parse_term(text);
     return term ? std::string{} : term.error().text;
@@ -139,7 +145,7 @@ void add_files(CLI::App& app, std::function<int()>& chosen) {
   const auto get =
     add("get", "get a file or folder from a running node, which downloads it if necessary", run_get);
   const auto* const any_address =
-    "zDv.., or 64 hexadecimal digits if it was put into the overlay, or feed:ID; /PATH may follow";
+    "zDv.., or 64 hexadecimal digits if it was put into the overlay, or feed:ID; #KEY and /PATH may follow";
   add_address(get, any_address);
   add_get_options(*get.first, *get.second);
   const auto ls =
@@ -148,7 +154,12 @@ void add_files(CLI::App& app, std::function<int()>& chosen) {
   ls.first->add_option("address", ls.second->cid, any_address)->type_name("ADDRESS")->check(refuse_start);
   add_address(add("stat", "tell what a running node has of a file, and how long it keeps it", run_stat),
               any_address);
-  add_address(add("rm", "delete a file from a running node", run_rm), any_address);
+  const auto rm = add(
+    "rm", "delete a file from a running node; its copies in the overlay give way when nodes need the room",
+    run_rm);
+  add_address(rm, any_address);
+  rm.first->add_flag("--keep-copies", rm.second->keeps_copies,
+                     "only delete it here, and leave it in the overlay for good");
   add_address(
     add("pin", "let a running node get a whole file and keep it, or keep and follow a feed", run_pin),
     any_address);

@@ -2,6 +2,7 @@
 // `troupe get`: a file or a part of it, through a running node. Goes on with an interrupted download.
 #include "actors/store/posix_file.hpp"
 #include "messages/codec/hex.hpp"
+#include "messages/codec/private_address.hpp"
 #include "messages/codec/utf8.hpp"
 #include "tools/cli/commands.hpp"
 #include "tools/cli/content_root.hpp"
@@ -9,8 +10,7 @@
 #include "tools/cli/get_folder.hpp"
 #include "tools/cli/interruption.hpp"
 #include "tools/cli/open_file.hpp"
-#include "tools/cli/progress_line.hpp"
-#include "tools/process/pause.hpp"
+#include "tools/cli/private_file.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
@@ -36,88 +36,7 @@ namespace {
 namespace fs = std::filesystem;
 namespace json = boost::json;
 
-constexpr int attempts_max = 5;                // in a row without progress
-constexpr std::chrono::seconds find_limit{12}; // a node looks for a file for less than 10 s
-constexpr std::chrono::seconds data_limit{95}; // without any data; then the request is sent again
-
-/// What the node has told about a file.
-struct remote_file {
-  std::string address;
-  bool in_overlay;       ///< otherwise it is one of the block exchange
-  std::string path;      ///< of the API
-  std::string root;      ///< of the tree that proves its content, in hex
-  std::string name = {}; ///< chosen by a stranger; files of the overlay have none
-  std::uint64_t size = 0;
-  std::uint8_t parity = 0;
-  std::optional<std::string> kind =
-    {}; ///< only if a path has led to it; then `root` is the hash of its entry
-};
-
-/// 0 if the answer has no such header.
-std::uint64_t header_number(const http_response& answer, std::string_view header) {
-  for (const auto& [name, value] : answer.headers)
-    if (name == header)
-      return std::strtoull(value.c_str(), nullptr, 10);
-  return 0;
-}
-
-/// Further requests name the root, as a feed may change meanwhile.
-remote_file entry_at(const json::object& told) {
-  const auto root = text_in(told, "root");
-  const auto address =
-    folders::file_address::parse(told.at("address").is_null() ? root : text_in(told, "address")).value();
-  return {address.text(),
-          address.store == folders::store_kind::overlay,
-          "/files/" + root + json::value_to<std::string>(told.at("path")),
-          to_hex(address.hash),
-          text_in(told, "name"),
-          number_in(told, "size").value(),
-          static_cast<std::uint8_t>(number_in(told, "parity").value_or(0)),
-          text_in(told, "kind")};
-}
-
-expected<remote_file, explained> find_file(const file_options& options) {
-  if (is_path(options.cid))
-    return ask_path(options, options.cid).map([&](const std::string& told) {
-      return entry_at(json::parse(told).as_object());
-    });
-  const auto at = place_of(options.cid);
-  if (!at)
-    return unexpected(at.error());
-  remote_file made{at->address, at->in_overlay, at->path, at->address};
-  // The answer has no content, which may need a long time. With HEAD, a refusal would have no text, either.
-  http_request first{"GET", made.path};
-  first.headers = {{"If-None-Match", "*"}};
-  const auto found = transfer_patiently(options, first, find_limit);
-  if (!found)
-    return unexpected(found.error());
-  if (found->status != 304)
-    return unexpected(explained{refusal_at(options, made.path, *found)});
-  if (made.in_overlay) {
-    const auto head = transfer_patiently(options, {"HEAD", made.path}, find_limit);
-    if (!head)
-      return unexpected(head.error());
-    if (head->status != 200)
-      return unexpected(explained{refusal(*head)});
-    made.size = header_number(*head, "content-length");
-    made.parity = static_cast<std::uint8_t>(header_number(*head, "troupe-parity"));
-    return made;
-  }
-  const auto told = ask_node(options, "GET", made.path + "/status");
-  if (!told)
-    return unexpected(told.error());
-  const auto about = json::parse(*told).as_object();
-  made.root = text_in(about, "tree");
-  made.name = text_in(about, "name");
-  made.size = about.at("size").to_number<std::uint64_t>();
-  return made;
-}
-
-/// The bytes that the user wants.
-struct wanted_part {
-  std::uint64_t first;
-  std::uint64_t size;
-};
+using wanted_part = folders::byte_range;
 
 /// Where a file is written until it is complete.
 struct target {
@@ -204,7 +123,7 @@ std::optional<int> descriptor_for(const file_options& options) {
 }
 
 /// Opens what an interrupted `get` has left, or a new file. A part of a file always begins anew, as its bytes
-/// cannot be checked.
+/// cannot be checked. So does a private file, whose address says nothing about them.
 expected<target, explained> open_target(const file_options& options, const remote_file& about,
                                         bool is_whole) {
   target made{options.file};
@@ -241,7 +160,8 @@ expected<target, explained> open_target(const file_options& options, const remot
   made.to = *std::move(partial);
   if (made.old)
     ::fchmod(made.to.get(), 0600); // an earlier get may have made it before there was a file to replace
-  if ((!is_whole && ::ftruncate(made.to.get(), 0) != 0) || ::fstat(made.to.get(), &known) != 0)
+  if (((!is_whole || about.root.empty()) && ::ftruncate(made.to.get(), 0) != 0) ||
+      ::fstat(made.to.get(), &known) != 0)
     return cannot_write(made.partial);
   made.size = static_cast<std::uint64_t>(known.st_size);
   return made;
@@ -258,51 +178,6 @@ expected<void, explained> write_to(target& what, std::string_view piece) {
     }
     piece.remove_prefix(static_cast<std::size_t>(done));
     what.size += static_cast<std::uint64_t>(done);
-  }
-  return {};
-}
-
-/// Asks for what is missing until everything is there.
-expected<void, explained> download(const file_options& options, const remote_file& about,
-                                   const wanted_part& part, target& into, progress_line& shown) {
-  shown.skip(into.size);
-  auto progress_at = std::chrono::steady_clock::now();
-  for (int attempt = 0; into.size < part.size;) {
-    const auto before = into.size;
-    http_request request{"GET", about.path};
-    if (about.kind == "folder")
-      request.query = {{"format", "raw"}};
-    request.headers = {
-      {"Range", fmt::format("bytes={}-{}", part.first + before, part.first + part.size - 1)}};
-    bool is_full = false; // the target cannot be written
-    const auto asked_at = std::chrono::steady_clock::now();
-    const auto answer =
-      transfer_patiently(options, request, data_limit,
-                         [&](const http_response&, std::string_view piece) -> expected<void, explained> {
-                           shown.add(piece.size());
-                           progress_at = std::chrono::steady_clock::now();
-                           const auto written = write_to(into, piece);
-                           is_full = !written;
-                           return written;
-                         });
-    if (is_full)
-      return unexpected(answer.error());
-    auto why = answer ? refusal(*answer) : answer.error().text;
-    // The file was found before. A node that has just started again may not have met its peers yet.
-    if (answer && answer->status != 206 && answer->status != 404)
-      return unexpected(explained{why});
-    // A node gives up a download that stalls. So if it works and has not done that, a part is on its way.
-    const bool is_slow = !answer && std::chrono::steady_clock::now() - asked_at >= data_limit &&
-                         transfer(options, {"GET", about.path + "/status"}, answer_limit);
-    attempt = into.size > before || is_slow ? 0 : attempt + 1;
-    if (into.size < part.size && !is_slow && !may_try_again(options, attempt, attempts_max, progress_at, why))
-      return unexpected(explained{
-        fmt::format("{} of {} have come, and nothing more: {} (run the same command again to go on)",
-                    size_text(into.size), size_text(part.size), why)});
-    if (into.size < part.size) {
-      shown.say("waiting for the rest");
-      pause(std::chrono::seconds{std::min(attempt, attempts_max)}); // the node may start again
-    }
   }
   return {};
 }
@@ -402,12 +277,12 @@ int get_as_folder(const file_options& options, const remote_file& about) {
 
 /// Downloads what is missing, and tells the user what happens.
 expected<void, explained> complete(const file_options& options, const remote_file& about,
-                                   const wanted_part& part, target& into) {
+                                   const wanted_part& part, target& into, const private_file* sealed) {
   const bool is_resumed = into.size > 0;
   if (is_resumed && !options.json)
     complain(fmt::format("get: goes on from {}, where an earlier get has stopped", size_text(into.size)));
   progress_line shown{options.json ? "" : "get", part.size};
-  const bool can_resume = !into.partial.empty() && part.size == about.size;
+  const bool can_resume = !into.partial.empty() && part.size == about.size && sealed == nullptr;
   const interruption told{[can_resume, partial = into.partial] {
     std::error_code failed;
     const auto size = can_resume ? fs::file_size(partial, failed) : 0;
@@ -415,44 +290,72 @@ expected<void, explained> complete(const file_options& options, const remote_fil
              ? std::string{"get: interrupted"}
              : fmt::format("get: interrupted (the same command goes on from {})", size_text(size));
   }};
-  const auto done = download(options, about, part, into, shown);
+  const auto write = [&into](std::string_view piece) { return write_to(into, piece); };
+  const auto done = sealed != nullptr
+                      ? sealed->read({sealed->found().own.first + part.first, part.size}, write, shown)
+                      : download_range(options, about, part, into.size, write, shown);
   return done && !into.partial.empty() && !is_listing(about, into)
            ? finish(about, part, into, is_resumed, shown)
            : done;
 }
 
-} // namespace
-
-int run_get(const file_options& options) {
-  const auto about = find_file(options);
-  if (!about)
-    return fail("get", about.error().text);
-  if (options.offset > about->size)
-    return fail("get", fmt::format("the file has only {} bytes", about->size));
-  const auto rest = about->size - options.offset;
+/// `sealed` is null unless the file is private.
+int get_file(const file_options& options, const remote_file& about, const private_file* sealed) {
+  if (options.offset > about.size)
+    return fail("get", fmt::format("the file has only {} bytes", about.size));
+  const auto rest = about.size - options.offset;
   const wanted_part part{options.offset, std::min(options.length.value_or(rest), rest)};
-  const bool may_be_folder = part.size == about->size && !descriptor_for(options);
-  if (may_be_folder && about->kind == "folder")
-    return get_as_folder(options, *about);
-  auto into = open_target(options, *about, part.size == about->size);
-  if (!into && may_be_folder && !about->kind) // a folder can have targets that a file cannot have
+  const bool may_be_folder = part.size == about.size && !descriptor_for(options);
+  if (may_be_folder && about.kind == "folder")
+    return get_as_folder(options, about);
+  auto into = open_target(options, about, part.size == about.size);
+  if (!into && may_be_folder && !about.kind) // a folder can have targets that a file cannot have
     if (const auto told = ask_path(options, options.cid); told && json::parse(*told).at("kind") == "folder")
-      return get_as_folder(options, *about);
+      return get_as_folder(options, about);
   if (!into)
     return fail("get", into.error().text);
-  if (const auto done = complete(options, *about, part, *into); !done)
+  if (const auto done = complete(options, about, part, *into, sealed); !done)
     return into->has_reader ? fail("get", done.error().text) : exit_ok;
   if (into->partial.empty())
     return exit_ok;
-  if (is_listing(*about, *into)) {
+  if (is_listing(about, *into)) {
     ::unlink(into->partial.c_str());
-    return get_as_folder(options, *about);
+    return get_as_folder(options, about);
   }
   if (options.json)
     std::cout << json::serialize(with_paid(options, {{"file", into->name}, {"size", part.size}})) << '\n';
   else
     std::cout << fmt::format("{} ({})\n", into->name, size_text(part.size));
   return exit_ok;
+}
+
+int get_private(const file_options& options, const private_file& sealed) {
+  const auto& found = sealed.found();
+  auto about = sealed.stored();
+  about.root.clear();
+  about.size = found.own.size;
+  about.kind = name_of(found.kind);
+  // Unless the user has typed the name, a stranger may have chosen it.
+  about.name = found.name.starts_with('.') && !options.cid.contains("/" + found.name) ? "" : found.name;
+  if (found.kind == folders::entry_kind::link)
+    return fail("get", "this is a link, which a private path does not follow (get the folder that it is in)");
+  if (!found.is_folder())
+    return get_file(options, about, &sealed);
+  if (options.offset > 0 || options.length || descriptor_for(options))
+    return fail("get", "this is a folder (name a file in it as ADDRESS/PATH, or a new folder with -o)");
+  return get_folder(options, "", folders::file_address::parse(about.address).value(),
+                    options.file.empty() ? own_name(about) : options.file, &sealed);
+}
+
+} // namespace
+
+int run_get(const file_options& options) {
+  if (folders::is_private(options.cid)) {
+    const auto sealed = private_file::open(options);
+    return sealed ? get_private(options, *sealed) : fail("get", sealed.error().text);
+  }
+  const auto about = find_file(options, options.cid);
+  return about ? get_file(options, *about, nullptr) : fail("get", about.error().text);
 }
 
 } // namespace troupe::cli

@@ -56,14 +56,26 @@ struct folder_job {
   std::string path; ///< in the API
   folders::file_address address;
   std::filesystem::path target;
+  const private_file* sealed; ///< Such a folder is always written from its start.
   open_file root = {};
   open_file marker = {};
   bool is_resumed = false;
   std::uint64_t done = 0;  ///< bytes of content that are written, in the order of the pack
   std::uint8_t parity = 0; ///< of the latest file that was checked
 
+  digest surveyed = {}; ///< see note_line()
+
   /// It is in the target until the folder is complete. No listing can have its own address in it.
-  std::string marker_name() const { return ".troupe-" + address.text() + ".part"; }
+  std::string marker_name() const {
+    const auto subfolder = sealed != nullptr ? fmt::format("-{}", sealed->found().pack.first) : "";
+    return ".troupe-" + address.text() + subfolder + ".part";
+  }
+
+  /// The listings and the pack of a private folder are two texts, which its author could make differ.
+  void note_line(digest& lines, const folders::entry& next) const {
+    if (sealed != nullptr)
+      lines = sha256({lines, as_bytes(line_of({next.kind, next.size, {}, next.name}, address.store))});
+  }
 
   unexpected<explained> unwritable(const std::string& entry = "") const {
     const auto why = store::error_text(errno);
@@ -111,14 +123,16 @@ public:
 
 private:
   pack_result begin(const folders::entry& next, std::uint64_t) override {
+    job_->note_line(job_->surveyed, next);
     const auto there = open_.back() ? open_entry(open_.back(), next.name, O_RDONLY) : open_file{};
     const auto stored = there ? own_size(there).value_or(0) : 0;
     if (next.is_folder()) {
       open_.emplace_back(there ? ::dup(there.get()) : -1);
     } else {
+      const bool may_be_done = job_->sealed == nullptr && job_->done == size;
       if (next.is_link())
-        job_->done += job_->done == size && job_->has_link(open_.back(), next) ? next.size : 0;
-      else if (job_->done == size && stored > 0 &&
+        job_->done += may_be_done && job_->has_link(open_.back(), next) ? next.size : 0;
+      else if (may_be_done && stored > 0 &&
                (stored < next.size || (stored == next.size && job_->has_content(there, next))))
         job_->done += stored; // a file that is only begun is checked when it is complete
       size += next.size;
@@ -159,6 +173,7 @@ public:
     open_.push_back(open_entry(job.root, ".", O_DIRECTORY));
   }
 
+  digest lines = {};            ///< see folder_job::note_line()
   bool has_failed_here = false; ///< so asking the node again is of no use
   std::chrono::steady_clock::time_point written_at = std::chrono::steady_clock::now();
 
@@ -174,6 +189,7 @@ private:
   }
 
   pack_result begin(const folders::entry& next, std::uint64_t skipped) override {
+    job_->note_line(lines, next);
     const auto& folder = open_.back();
     is_continued_ = skipped > 0 && skipped < next.size;
     if (job_->is_resumed && skipped == 0) // anything but a folder
@@ -240,7 +256,18 @@ private:
   bool is_continued_ = false;
 };
 
+pack_result read_private_pack(const private_file& folder, std::uint64_t skipped,
+                              folders::pack_reader& reader) {
+  progress_line silent{"", 0};
+  const auto take = [&reader](std::string_view piece) { return reader.add(piece); };
+  const auto done = skipped == folders::skip_all ? folder.outline().and_then(take)
+                                                 : folder.read(folder.found().pack, take, silent);
+  return done && !reader.is_complete() ? unexpected(explained{"the private folder ends too early"}) : done;
+}
+
 pack_result read_pack(const folder_job& job, std::uint64_t skipped, folders::pack_reader& reader) {
+  if (job.sealed != nullptr)
+    return read_private_pack(*job.sealed, skipped, reader);
   constexpr std::chrono::minutes silence_max{15}; // a node fails by itself if it makes no progress
   const http_request request{"GET", job.path, {{"format", "pack"}, {"skip", std::to_string(skipped)}}};
   const auto answer =
@@ -281,7 +308,7 @@ pack_result claim_target(folder_job& job, bool creates) {
 
 pack_result write_folder(folder_job& job, std::uint64_t size) {
   constexpr int tries_max = 4; // in a row without progress
-  if (job.is_resumed && !job.options->json)
+  if (job.is_resumed && job.sealed == nullptr && !job.options->json)
     complain(fmt::format("get: goes on from {}, where an earlier get has stopped", size_text(job.done)));
   progress_line shown{job.options->json ? "" : "get", size};
   shown.skip(job.done);
@@ -290,9 +317,12 @@ pack_result write_folder(folder_job& job, std::uint64_t size) {
   for (int tries = 0;; job.is_resumed = true) {
     folder_writer writer{job, shown};
     auto written = read_pack(job, job.done, writer);
+    if (written && writer.lines != job.surveyed)
+      return unexpected(
+        explained{"the private folder has other entries than it lists: do not use what was written"});
     if (written)
       break;
-    if (writer.has_failed_here)
+    if (writer.has_failed_here || job.sealed != nullptr) // private_file has tried again by itself
       return written;
     tries = job.done > farthest ? 0 : tries + 1;
     progress_at = tries == 0 ? writer.written_at : progress_at;
@@ -313,29 +343,10 @@ pack_result write_folder(folder_job& job, std::uint64_t size) {
 
 } // namespace
 
-bool may_try_again(const file_options& options, int tries, int tries_max,
-                   std::chrono::steady_clock::time_point progress_at, std::string& why) {
-  // A node that has just started may not have met its peers yet.
-  constexpr std::chrono::seconds peerless_max{7};
-  const auto waited = std::chrono::steady_clock::now() - progress_at;
-  if (options.wait)
-    return waited < std::chrono::seconds{*options.wait};
-  if (tries >= tries_max || waited < peerless_max)
-    return tries < tries_max;
-  const auto known = ask_node(options, "GET", "/peers");
-  const auto is_other_node = [](const boost::json::value& peer) {
-    return peer.at("connected").as_bool() && !peer.at("self").as_bool();
-  };
-  if (!known || std::ranges::any_of(boost::json::parse(*known).at("peers").as_array(), is_other_node))
-    return true;
-  why = "the node has no connected peer to ask, and --wait SECONDS would wait for one";
-  return false;
-}
-
 int get_folder(const file_options& options, const std::string& path, const folders::file_address& address,
-               const std::string& target) {
+               const std::string& target, const private_file* sealed) {
   const interruption told{[] { return "get: interrupted (the same command goes on where it has stopped)"; }};
-  folder_job job{&options, path, address, target};
+  folder_job job{&options, path, address, target, sealed};
   if (const auto claimed = claim_target(job, false); !claimed)
     return fail("get", claimed.error().text);
   progress_line shown{options.json ? "" : "get", 0};

@@ -3,18 +3,12 @@
 #pragma once
 
 #include "messages/codec/folder_listing.hpp"
-#include "tools/cli/commands.hpp"
+#include "tools/cli/private_file.hpp"
 
 namespace troupe::cli {
 
-/// `path`: of the folder in the API. Returns the exit code.
+/// `path`: of the folder in the API, unless it is the private folder `sealed`. Returns the exit code.
 int get_folder(const file_options& options, const std::string& path, const folders::file_address& address,
-               const std::string& target);
-
-/// Whether `get` goes on after so many tries in a row have brought nothing since `progress_at`. Without a
-/// peer, further tries would only repeat the wait of the node. With --wait, only that time counts. If the
-/// lack of a peer is the reason, that replaces `why`, as a node cannot tell its reason within a body.
-bool may_try_again(const file_options& options, int tries, int tries_max,
-                   std::chrono::steady_clock::time_point progress_at, std::string& why);
+               const std::string& target, const private_file* sealed = nullptr);
 
 } // namespace troupe::cli

@@ -136,7 +136,7 @@ bool is_path(std::string_view argument) {
 }
 
 expected<std::string, explained> ask_path(const api_options& options, const std::string& path) {
-  auto told = ask_node(options, "GET", "/files/" + path, {{"format", "json"}});
+  auto told = ask_node(options, "GET", "/files/" + path, {{"format", "json"}, {"limit", "0"}});
   boost::system::error_code failed;
   if (const auto read = json::parse(told.value_or(""), failed);
       told && !(read.is_object() && read.get_object().contains("root")))

@@ -71,7 +71,7 @@ struct file_place {
 expected<file_place, explained> place_of(const std::string& address);
 /// Whether it is more than an address: ADDRESS/PATH, or feed:ID with or without a path.
 bool is_path(std::string_view argument);
-/// What the node tells about an address or path, as JSON.
+/// What the node tells about an address or path, as JSON. It leaves out the entries of a folder.
 expected<std::string, explained> ask_path(const api_options& options, const std::string& path);
 /// Like place_of, and lets the node resolve a path.
 expected<file_place, explained> resolve_place(const api_options& options, const std::string& path);

@@ -3,6 +3,7 @@
 #include "tools/cli/commands.hpp"
 #include "tools/cli/file_flags.hpp"
 #include "tools/cli/flag_values.hpp"
+#include "tools/cli/private_file.hpp"
 
 #include <CLI/CLI.hpp>
 #include <boost/json.hpp>
@@ -65,6 +66,12 @@ std::optional<std::uint64_t> paid_meanwhile(const file_options& options) {
 } // namespace
 
 int run_paying(const std::string& command, file_options options, int (*run)(const file_options&)) {
+  if (run != run_get && run != run_ls) { // Only these two decrypt.
+    auto address = without_key(options.cid);
+    if (!address)
+      return fail(command, address.error().text);
+    options.cid = *std::move(address);
+  }
   if (options.max_price > 0)
     options.spent_before = spent_by(options);
   const int code = run(options);

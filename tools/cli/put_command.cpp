@@ -44,7 +44,8 @@ expected<put_source, explained> open_source(const content_options& options, cons
     if (++left_out <= named_max)
       names += (names.empty() ? "" : ", ") + printable(path.string());
   };
-  const bool takes_secrets = options.takes_secrets || options.only_hash; // which sends nothing
+  const bool takes_secrets =
+    options.takes_secrets || options.only_hash || options.is_private; // These two publish nothing.
   auto from = put_source::open(
     file, store_of(options),
     {options.follows_links, options.excluded, note, options.takes_hidden, takes_secrets, options.is_site});
@@ -171,6 +172,8 @@ expected<std::string, explained> send_file(const content_options& options, const
     request.query.emplace_back("hidden", "true");
   if (options.takes_secrets)
     request.query.emplace_back("secrets", "true");
+  if (!options.version_of.empty())
+    request.query.emplace_back("version_of", options.version_of);
   if (options.parity > 0)
     request.query.emplace_back("parity", std::to_string(options.parity));
   if (!options.type.empty())
@@ -180,7 +183,7 @@ expected<std::string, explained> send_file(const content_options& options, const
   const interruption told{
     [] { return "put: interrupted before the file was stored (run the same command again)"; }};
   const auto then = last_step(options);
-  const auto answer = repeat_while_busy(options, [&]() -> expected<http_response, explained> {
+  const auto send = [&]() -> expected<http_response, explained> {
     progress_line shown{options.json ? "" : "put", from.size()};
     auto whole = request;
     whole.body = std::make_shared<file_body>(from, shown, then);
@@ -189,7 +192,10 @@ expected<std::string, explained> send_file(const content_options& options, const
       return unexpected(
         explained{refusal(*got) + " (a pipe cannot be read twice: run the same command again)"});
     return got;
-  });
+  };
+  auto answer = repeat_while_busy(options, send);
+  while (answer && answer->status == 507 && options.make_room && from.rewind() && options.make_room(""))
+    answer = repeat_while_busy(options, send);
   if (!answer)
     return unexpected(answer.error());
   if (answer->status != 200)
@@ -213,35 +219,70 @@ expected<std::string, explained> send_insured(const content_options& options, pu
   const auto insured =
     run_job(options, "/insurance/policies", {{"address", address}, {"term", options.insure}});
   if (!insured)
-    return unexpected(explained{
-      fmt::format("the file is stored as {}, but is not insured: {}", address, insured.error().text)});
+    return unexpected(explained{fmt::format("the file is stored as {}, but is not insured: {}",
+                                            options.is_private ? address + "#" + from.key().text() : address,
+                                            insured.error().text)});
   return json::serialize(*insured);
 }
 
-/// Waits until other nodes have the file, so that the user may stop this one. Returns the exit code.
-int await_copies(const content_options& options, const std::string& address, std::uint64_t size) {
-  const interruption told{
-    [] { return "put: interrupted: the node goes on giving the file to others (do not stop it yet)"; }};
-  progress_line shown{options.json ? "" : "put", size};
-  shown.skip(size);
-  shown.say("waiting for other nodes to copy the file");
-  http_fields query;
-  if (options.copies)
-    query = {{"copies", std::to_string(*options.copies)}};
-  const auto done = run_job(options, "/chunks/" + address + "/copies", query, [&](const json::object& now) {
-    if (const auto left = number_in(now, "left"))
-      shown.say(fmt::format("other nodes still need {} chunks", *left));
-  });
-  shown.end();
-  if (done)
-    return exit_ok;
-  complain(fmt::format("put: the file is stored, but lacks copies: {} (do not stop the node: keep it running "
-                       "and connected, and run the same command again to wait for them)",
-                       done.error().text));
-  return exit_partial;
+/// Adds the key to each address in the node's answer.
+std::string with_key(const std::string& answer, const shared_key& key) {
+  auto told = json::parse(answer).as_object();
+  for (const auto* const field : {"address", "cid"})
+    if (told.contains(field))
+      told[field] = text_in(told, field) + "#" + key.text();
+  return json::serialize(told);
+}
+
+/// Returns the answer of the node, or what it would be.
+expected<std::string, explained> store_content(const content_options& options, const std::string& name,
+                                               put_source& from) {
+  if (options.only_hash)
+    return hash_only(options, name, from);
+  if (options.is_private)
+    from.encrypt(name);
+  const auto answer = options.insure.empty() ? send_file(options, options.is_private ? "" : name, from)
+                                             : send_insured(options, from);
+  if (!answer || !options.is_private)
+    return answer;
+  if (!options.insure.empty())
+    complain(
+      "put: the policy has the file's key: remove all from # on from its address before you pass it on");
+  return with_key(*answer, from.key());
 }
 
 } // namespace
+
+int await_copies(const content_options& options, const std::string& address, std::uint64_t size) {
+  const interruption told{
+    [] { return "put: interrupted: the node goes on giving the file to others (do not stop it yet)"; }};
+  http_fields query;
+  if (options.copies)
+    query = {{"copies", std::to_string(*options.copies)}};
+  for (;;) {
+    progress_line shown{options.json ? "" : "put", size};
+    shown.skip(size);
+    shown.say("waiting for other nodes to copy the file");
+    bool is_full = false;
+    const auto done = run_job(options, "/chunks/" + address + "/copies", query, [&](const json::object& now) {
+      is_full = now.contains("full");
+      if (const auto left = number_in(now, "left"))
+        shown.say(fmt::format("other nodes still need {} chunks", *left));
+    });
+    shown.end();
+    if (done)
+      return exit_ok;
+    if (is_full && options.make_room && options.make_room(address))
+      continue;
+    complain(
+      fmt::format("put: the file is stored, but lacks copies: {} (do not stop the node: keep it running "
+                  "and connected, and {})",
+                  done.error().text,
+                  options.is_private ? "see `troupe stat ADDRESS`, as the same command would store it anew"
+                                     : "run the same command again to wait for them"));
+    return exit_partial;
+  }
+}
 
 int put_and_await(const content_options& given,
                   const std::function<void(const std::string& address, const std::string& line)>& print) {
@@ -267,9 +308,7 @@ int put_and_await(const content_options& given,
     return usage_error("put", "a folder has no --name or --type");
   const auto name = options.name.empty() ? file.filename().string() : options.name;
   const bool insures = !options.insure.empty();
-  const auto answer = options.only_hash ? hash_only(options, name, *from)
-                      : insures         ? send_insured(options, *from)
-                                        : send_file(options, name, *from);
+  const auto answer = store_content(options, name, *from);
   std::string address;
   const auto code = print_answer("put", answer, false, [&](const json::object& told) {
     address = text_in(told, options.in_overlay ? "address" : "cid");
@@ -277,7 +316,8 @@ int put_and_await(const content_options& given,
   });
   std::cout.flush(); // the user needs the address, whatever happens now
   const bool waits = code == exit_ok && options.in_overlay && !options.only_hash && options.copies != 0u;
-  const auto final_code = waits ? await_copies(options, address, from->taken()) : code;
+  const auto final_code =
+    waits ? await_copies(options, address.substr(0, address.find('#')), from->taken()) : code;
   if (final_code == exit_ok && !options.only_hash && !options.json && ::isatty(STDERR_FILENO) != 0)
     std::cerr << (waits ? "it is on the network: other nodes have copies, so this one may stop\n"
                   : options.in_overlay ? "it is on this node, which goes on giving it to the network\n"

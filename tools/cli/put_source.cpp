@@ -37,7 +37,23 @@ expected<put_source, explained> put_source::open(const std::string& name, folder
   return made;
 }
 
+void put_source::encrypt(const std::string& name) {
+  using enum folders::entry_kind;
+  const bool is_program = S_ISREG(known_.st_mode) && (known_.st_mode & S_IXUSR) != 0;
+  sealing_ = std::make_unique<folders::private_writer>(pack_ ? folder : is_program ? program : file, name);
+  private_name_ = name;
+}
+
 expected<std::string, explained> put_source::next() {
+  if (!sealing_)
+    return next_plain();
+  expected<std::string, explained> sealed;
+  while (sealed && sealed->empty() && !sealing_->has_ended())
+    sealed = next_plain().and_then([this](const std::string& piece) { return sealing_->write(piece); });
+  return sealed;
+}
+
+expected<std::string, explained> put_source::next_plain() {
   auto piece = taken_ == 0 && !first_.empty() ? first_ : read_piece();
   if (!piece)
     return piece;
@@ -54,7 +70,17 @@ expected<std::string, explained> put_source::peek() {
   return piece;
 }
 
+// The content may have changed, and one key must never encrypt two.
 bool put_source::rewind() {
+  const auto name = sealing_ ? std::optional{private_name_} : std::nullopt;
+  if (!rewind_plain())
+    return false;
+  if (name)
+    encrypt(*name);
+  return true;
+}
+
+bool put_source::rewind_plain() {
   if (pack_)
     return open(name_, store_, how_).map([this](put_source again) { *this = std::move(again); }).has_value();
   if (S_ISREG(known_.st_mode)) {
@@ -69,9 +95,10 @@ bool put_source::rewind() {
 }
 
 std::uint64_t put_source::size() const {
-  if (pack_)
-    return pack_->known_size().value_or(0);
-  return S_ISREG(known_.st_mode) ? static_cast<std::uint64_t>(known_.st_size) : 0;
+  const auto size = pack_                     ? pack_->known_size().value_or(0)
+                    : S_ISREG(known_.st_mode) ? static_cast<std::uint64_t>(known_.st_size)
+                                              : 0;
+  return sealing_ && size > 0 ? folders::sealed_size_of(size + folders::trailer_size) : size;
 }
 
 expected<std::string, explained> put_source::read_piece() {

@@ -30,9 +30,7 @@ std::vector<peer_id> keys_to_settle(const peer_id& key, const replica_memory& me
 
 bool has_settled_before(const peer_id& key, const replica_memory& memory, const lock_import& imports) {
   return std::ranges::all_of(keys_to_settle(key, memory), [&](const peer_id& old) {
-    const auto& known = memory.of(old);
-    return !imports.is_needed(old) &&
-           (known.has_void_imports ? known.last_locked() : last_known_slot(known)) == known.delivered();
+    return !imports.is_needed(old) && last_known_slot(memory.of(old)) == memory.of(old).delivered();
   });
 }
 

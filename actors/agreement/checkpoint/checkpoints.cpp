@@ -45,7 +45,9 @@ void checkpoints::on_progress() {
     return;
   const auto now = out_.now();
   look_for_spoiled_proof();
-  if (!first_delivery_ && (memory_.since_checkpoint() > 0 || is_spoiled()))
+  if (memory_.since_checkpoint() == 0 && !is_spoiled())
+    first_delivery_.reset();
+  else if (!first_delivery_)
     first_delivery_ = now;
   install_if_reached();
   auto next = time_point::max();

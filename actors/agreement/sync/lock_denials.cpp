@@ -3,6 +3,7 @@
 
 #include "actors/agreement/broadcast/succession.hpp"
 #include "actors/agreement/group/quorum.hpp"
+#include "actors/agreement/group/repairs.hpp"
 
 namespace troupe::brb {
 namespace {
@@ -17,9 +18,7 @@ lock_denials::lock_denials(const replica_part& shared, const lock_import& import
 
 // The new key may have collected echoes in the generation that has just ended.
 void lock_denials::on_members_changed() {
-  last_slots_.clear();
-  for (auto& [source, known] : memory_.sources)
-    known.has_void_imports = false;
+  denials_.clear();
 }
 
 void lock_denials::on_progress(const peer_id& source) {
@@ -29,7 +28,7 @@ void lock_denials::on_progress(const peer_id& source) {
 
 std::optional<generation> lock_denials::doubted_since(const peer_id& source) const {
   const auto& known = memory_.of(source);
-  if (!known.imported || known.has_void_imports || !known.locks.empty() || imports_.is_needed(source) ||
+  if (!known.imported || !known.locks.empty() || imports_.is_needed(source) ||
       known.imported->delivered > known.delivered() || !view_.is_member(self_) ||
       !std::ranges::contains(keys_to_settle(view_.latest_key(source), memory_), source))
     return std::nullopt;
@@ -46,63 +45,100 @@ std::optional<generation> lock_denials::doubted_since(const peer_id& source) con
   return first;
 }
 
+std::vector<std::pair<generation, std::set<peer_id>>> lock_denials::members_since(generation since) const {
+  std::vector<std::pair<generation, std::set<peer_id>>> all;
+  for (const auto& [gen, members] : view_.members) {
+    if (gen < since || gen >= view_.gen)
+      continue;
+    all.emplace_back(gen, members);
+    for (const auto& former : membership::former_members(view_, gen))
+      all.emplace_back(gen, former);
+  }
+  return all;
+}
+
 void lock_denials::ask() {
   for (const auto& [heir, source] : view_.predecessors) {
     count_denials(source);
     const auto since = doubted_since(source);
     if (!since)
       continue;
-    std::set<peer_id> earlier;
-    for (const auto& [gen, members] : view_.members)
-      if (gen >= *since && gen < view_.gen)
-        earlier.insert_range(members);
-    earlier.erase(self_);
-    for (const auto& member : earlier)
-      out_.send(member, lock_query{*view_.group, source, asked()});
+    auto asked = view_.voters();
+    for (const auto& [gen, members] : members_since(*since))
+      asked.insert_range(members);
+    asked.erase(self_);
+    for (const auto& member : asked)
+      out_.send(member, lock_query{*view_.group, source, generation{view_.gen.value() | first_hand_bit}});
     again_.start(ask_for_denials_every);
   }
+}
+
+// ---- answering
+
+bool lock_denials::has_clear_import(const peer_id& source) const {
+  const auto& known = memory_.of(source);
+  return view_.is_member(self_) && known.imported && known.imported->gen == view_.gen &&
+         last_slot_in(*known.imported) <= known.last_locked();
 }
 
 void lock_denials::on_query(const peer_id& from, const lock_query& what) {
   if (!check_group(from, what.group) || view_.has_lost_promises)
     return;
-  const generation gen{what.gen.value() & ~first_hand_bit};
-  if (gen > view_.gen)
-    return out_.push(behind{from});
-  if (!view_.is_member(from) || !view_.is_replaced(what.source))
-    return out_.refuse(from, brb_errc::not_invited);
-  if (gen > memory_.of(what.source).answered)
-    journal_.write(answered_promise{{*view_.group, what.source, gen}});
+  // A former member learns no later generation, and locks nothing new.
+  if (view_.is_member(self_)) {
+    if ((what.gen.value() & ~first_hand_bit) > view_.gen.value())
+      return out_.push(behind{from});
+    if (!view_.is_member(from) || !view_.is_replaced(what.source))
+      return out_.refuse(from, brb_errc::not_invited);
+    if (view_.gen > memory_.of(what.source).answered)
+      journal_.write(answered_promise{{*view_.group, what.source, view_.gen}});
+  }
+  const generation gen{view_.gen.value() | first_hand_bit |
+                       (has_clear_import(what.source) ? clear_import_bit : 0)};
   const auto last = memory_.of(what.source).last_locked();
-  journal_.send_when_synced(from, std::make_shared<const lock_answer>(
-                                    lock_answer{*view_.group, what.source, what.gen, last, {}, {}, {}}));
+  journal_.send_when_synced(
+    from, std::make_shared<const lock_answer>(lock_answer{*view_.group, what.source, gen, last, {}, {}, {}}));
 }
 
-// The answer needs no proof, as witnesses() allows for the members that deny a slot falsely.
+// ---- counting
+
+// The answer needs no proof, as both counts allow for the members that deny a slot falsely.
 void lock_denials::on_answer(const peer_id& from, const lock_answer& what) {
-  if (!check_group(from, what.group) || what.gen != asked() || !view_.was_member(from) ||
-      !doubted_since(what.source))
+  if (!check_group(from, what.group) || !view_.was_member(from) || !doubted_since(what.source))
     return;
-  last_slots_[what.source][from] = what.delivered;
+  const auto bits = what.gen.value();
+  denials_[what.source][from] = {generation{bits & ~(first_hand_bit | clear_import_bit)}, what.delivered,
+                                 (bits & clear_import_bit) != 0};
   count_denials(what.source);
 }
 
 /// Each quorum of a generation has a correct member among that generation's witnesses. That member would have
 /// the payload, so no earlier generation has made a certificate. In the present one, locks are first-hand.
+/// One correct member with a clear import shows the same, which helps if a witness only answers some members.
 void lock_denials::count_denials(const peer_id& source) {
   const auto since = doubted_since(source);
   if (!since)
     return;
-  const auto& told = last_slots_[source];
-  const auto denies = [&](const peer_id& member) {
-    return member == self_ ? !view_.has_lost_promises
-                           : told.contains(member) && told.at(member) <= memory_.of(source).delivered();
+  const auto& known = memory_.of(source);
+  auto& told = denials_[source];
+  if (!view_.has_lost_promises)
+    told[self_] = {view_.gen, known.last_locked()};
+  const auto count = [&](const std::set<peer_id>& members, const auto& counts) {
+    return static_cast<std::size_t>(std::ranges::count_if(told, [&](const auto& one) {
+      return members.contains(one.first) && one.second.last <= known.delivered() && counts(one.second);
+    }));
   };
-  for (const auto& [gen, members] : view_.members)
-    if (gen >= *since && gen < view_.gen &&
-        std::cmp_less(std::ranges::count_if(members, denies), witnesses(members.size())))
-      return;
-  memory_.sources[source].has_void_imports = true;
+  const auto is_denied = [&](const auto& earlier) {
+    const auto& [gen, members] = earlier;
+    return count(members, [&](const denial& one) { return one.gen > gen; }) >= witnesses(members.size());
+  };
+  const auto is_clear = [this](const denial& one) { return one.has_clear_import && one.gen == view_.gen; };
+  if (!std::ranges::all_of(members_since(*since), is_denied) &&
+      count(view_.voters(), is_clear) <= (view_.voters().size() - 1) / 3)
+    return;
+  auto cleared = *known.imported;
+  cleared.locks.clear();
+  journal_.write(imported_promise{std::move(cleared)});
   out_.log(info,
            "[BRB] the open slots of the old key {} have no certificate: its new key need not finish them",
            short_name(source));

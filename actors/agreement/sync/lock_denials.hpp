@@ -10,6 +10,8 @@ namespace troupe::brb {
 
 /// A query for the last slot whose payload a member has had, and the answer, have this bit in the generation.
 constexpr std::uint64_t first_hand_bit = std::uint64_t{1} << 62U;
+/// The answer also has this bit if the member's import for its present generation names no open slot.
+constexpr std::uint64_t clear_import_bit = std::uint64_t{1} << 61U;
 
 inline bool is_first_hand(generation of_frame) {
   return (of_frame.value() & (first_hand_bit | second_hand_bit)) == first_hand_bit;
@@ -23,20 +25,27 @@ public:
   /// A slot of the source was delivered, or its locks were imported.
   void on_progress(const peer_id& source);
   void on_query(const peer_id& from, const lock_query& what);
-  /// Sets source_memory::has_void_imports once enough members have denied the slot.
+  /// Takes the slots out of the import once enough members have denied them.
   void on_answer(const peer_id& from, const lock_answer& what);
 
 private:
+  struct denial {
+    generation gen;         ///< The member has told of all generations before this one.
+    std::uint64_t last = 0; ///< the last slot that it has locked or delivered
+    bool has_clear_import = false;
+  };
+
   /// The first generation in which the source's imported slots can have got an echo. Nothing unless those
   /// slots are all that keeps this node from echoing the new key.
   std::optional<generation> doubted_since(const peer_id& source) const;
-  generation asked() const { return generation{view_.gen.value() | first_hand_bit}; }
+  /// The members of each generation from `since` to the one before the present, also those before a repair.
+  std::vector<std::pair<generation, std::set<peer_id>>> members_since(generation since) const;
+  bool has_clear_import(const peer_id& source) const;
   void ask();
   void count_denials(const peer_id& source);
 
   const lock_import& imports_;
-  /// By source and by member, present or former: the last slot that the member has locked or delivered.
-  std::map<peer_id, delivered_vector> last_slots_;
+  std::map<peer_id, std::map<peer_id, denial>> denials_; ///< by source, and by present or former member
   timer again_;
 };
 

@@ -66,7 +66,7 @@ lock_answer lock_export::own_locks(const peer_id& source, generation asked) cons
     result.base = memory_.checkpoint.proof;
   for (const auto& [sequence, lock] : known.locks)
     add_lock(result.locks, {lock->header, lock->seal});
-  if (known.imported && !(asked == own_slots_query && known.has_void_imports))
+  if (known.imported)
     for (const auto& lock : known.imported->locks)
       if (lock.header.sequence > result.delivered)
         add_lock(result.locks, lock);

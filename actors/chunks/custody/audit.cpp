@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/chunks/custody/audit.hpp"
 
+#include "messages/coding/chunk_kinds.hpp"
+
 #include <algorithm>
 
 namespace troupe::chunks::custody {
@@ -41,7 +43,10 @@ void audit::ask(inquiry open, time_point now) {
     silent_.insert(open.asked.node);
   if (silent_.contains(open.asked.node))
     return conclude(std::move(open), outcome::silent);
-  effects_.push(send_to{open.asked.node, open.asked.question});
+  auto sent = open.asked.question;
+  if (const auto& above = *open.subject.parents; !above.empty() && is_of_other_kind(above.back()))
+    sent.parent = above.back();
+  effects_.push(send_to{open.asked.node, std::move(sent)});
   const auto question = digest_of(open.asked.question);
   open_.emplace(question, std::move(open));
 }

@@ -44,7 +44,8 @@ expected<policy, const char*> policy_in(const json::object& fields) {
     ids.push_back(text_at(&member));
   const auto insurers = parse_insurers(text_at(fields.if_contains("network")), ids);
   const auto insurer = parse_peer_id(typed::canonical_id(text_at(fields.if_contains("insurer"))));
-  const auto file = parse_address(text_at(fields.if_contains("address")));
+  const auto address = text_at(fields.if_contains("address"));
+  const auto file = parse_address(address.substr(0, address.find('#'))); // without the key of a private file
   const auto index = parse_address(text_at(fields.if_contains("index"))).value_or(digest{});
   const auto seal = array_in_hex<signature>(text_at(fields.if_contains("signature")));
   if (!insurers || !insurer)

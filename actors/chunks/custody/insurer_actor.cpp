@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The actor that runs `giver` and `taker`, and answers challenges. It runs on each node: one that is no
 // longer listed may still have duties, and every node passes on proofs against cheats.
+#include "actors/chunks/custody/chunk_repair.hpp"
 #include "actors/chunks/custody/giver.hpp"
 #include "actors/chunks/exchange_interface.hpp"
 #include "actors/runtime/shell/shell.hpp"
@@ -22,7 +23,13 @@ struct insurer_state {
   service_pointer service;
   std::optional<shell<giver, insurer_inside, std::reference_wrapper<insurer_state>>> giving;
   std::optional<taker> taking;
+  struct lost_chunk {
+    peer_id challenger;
+    challenge question;
+    testimony answer;
+  };
   std::size_t rescues = 0;
+  std::deque<lost_chunk> to_repair; ///< The first one is being repaired. Each costs up to 128 requests.
   static inline const char* name = "insurer";
   insurer_state() = default;
 
@@ -90,28 +97,44 @@ struct insurer_state {
 
   /// It holds the peer's credit until the store has answered. So a peer cannot have too many challenges open.
   void take(const peer::received& how, const challenge& question) {
-    const auto was_read = [this, how, address = question.address](store_result<testimony> answer) {
+    const auto was_read = [this, how, question](store_result<testimony> answer) {
       log_failure(answer);
       if (answer && (answer->next || !answer->chunk.empty()))
         testify(how.from, *std::move(answer));
       else if (answer && rescues < rescues_max)
-        rescue(how.from, address, *answer);
+        rescue({how.from, question, *answer});
     };
     store::ask<&custody_store::testify>(service->store, {question}, self, was_read);
   }
-  /// The node only says "missing" if its peers have answered that they lack the chunk, too. After a timeout
-  /// it says nothing, as it may well get the chunk back in time for the next challenge.
-  void rescue(const peer_id& challenger, const digest& address, testimony answer) {
+  /// The node only says "missing" if its peers have answered that they lack the chunk, too, and if no parity
+  /// brings it back. After a timeout it says nothing, as it may well have the chunk for the next challenge.
+  void rescue(const lost_chunk& lost) {
     ++rescues;
-    service->source(self,
-                    rescued_within)({address}, [=, this](std::size_t, const found_chunk& content) mutable {
-      --rescues;
-      answer.chunk = content.value_or(bytes{});
-      if (content)
-        put_chunks(service, self, {{address, *content}}, [this](store_result<> done) { log_failure(done); });
-      if (content || !can_pass(content.error()))
-        testify(challenger, answer);
-    });
+    service->source(self, rescued_within)({lost.question.address},
+                                          [=, this](std::size_t, const found_chunk& content) {
+                                            if (content || can_pass(content.error()))
+                                              return conclude(lost, content);
+                                            if (to_repair.push_back(lost); to_repair.size() == 1)
+                                              repair_first();
+                                          });
+  }
+  void repair_first() {
+    const auto& question = to_repair.front().question;
+    repair_chunk(service->source(self, rescued_within), question.address, question.parent,
+                 [this](const found_chunk& content) {
+                   conclude(to_repair.front(), content);
+                   if (to_repair.pop_front(); !to_repair.empty())
+                     repair_first();
+                 });
+  }
+  void conclude(lost_chunk lost, const found_chunk& content) {
+    --rescues;
+    lost.answer.chunk = content.value_or(bytes{});
+    if (content)
+      put_chunks(service, self, {{lost.question.address, *content}},
+                 [this](store_result<> done) { log_failure(done); });
+    if (content || !can_pass(content.error()))
+      testify(lost.challenger, std::move(lost.answer));
   }
   void testify(const peer_id& challenger, testimony answer) const {
     ++service->counters.challenges;

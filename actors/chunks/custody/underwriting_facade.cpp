@@ -128,6 +128,7 @@ void put_chunks(const service_pointer& service, const asker& on, std::vector<std
   chunk_batch all{{}, owner};
   for (const auto& [address, content] : *owner)
     all.chunks.push_back({address, content});
+  all.claims.assign(all.chunks.size(), cache_claim); // The duty keeps them for as long as it lasts.
   store::ask<&chunk_store::put>(service->store, {std::move(all)}, on, std::move(done));
 }
 

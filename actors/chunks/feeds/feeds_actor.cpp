@@ -139,7 +139,17 @@ struct feeds_state {
       choose_number();
   }
 
+  /// Of two publishers that run at the same time, one may have removed the other's version.
   void choose_number() {
+    store::ask<&site_versions::reserve>(
+      service->store, {unpublished.front().update}, asker{self}, [this](const auto& is_kept) {
+        if (is_kept.value_or(true))
+          return follow_latest();
+        answer(unexpected(chunk_problem{409, "later versions have replaced this one (publish it again)"}));
+      });
+  }
+
+  void follow_latest() {
     store::ask<&chunk_store::latest_update>(
       service->store, {unpublished.front().update.feed()}, asker{self}, [this](const auto& latest) {
         if (!latest)

@@ -32,6 +32,13 @@ struct feed_pin_result {
   bool has_all_updates; ///< False if some earlier updates were not found.
 };
 
+struct trim_options {
+  std::size_t keep = 3; ///< So many of the newest versions stay.
+  digest spared = {};   ///< So does this one, even if no update leads to it yet.
+  bool keeps_here =
+    false; ///< The other versions only lose their copies, until an update leads to them again.
+};
+
 /// Methods may be called from any thread. Answers come on threads of the runtime, so callbacks must not
 /// block.
 class feeds {
@@ -60,6 +67,13 @@ public:
   /// The status is 404 if the feed is not pinned.
   void unpin(const digest& feed, answer<std::monostate> done) const;
   void pins(answer<std::vector<pinned_feed>> done) const;
+  /// The files that are kept as versions of the own feed with this topic, the newest first.
+  void versions(std::string_view topic, answer<std::vector<site_version>> done) const;
+  /// Removes old versions, and answers with those that it has
+  /// dropped. The version of the latest update always stays, and so does a file that the user has also put or
+  /// pinned.
+  void trim(std::string_view topic, const trim_options& options,
+            answer<std::vector<site_version>> done) const;
   /// `first`: 0 for the latest one, or for 1 if there is none yet.
   expected<std::shared_ptr<feed_follower>, chunk_problem> follow(const digest& feed,
                                                                  std::uint64_t first = 0) const;

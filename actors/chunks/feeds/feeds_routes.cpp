@@ -100,6 +100,29 @@ void put_update(const feeds& of, const http_request& asked, const http_reply& re
   });
 }
 
+std::string versions_json(const digest& feed, const std::vector<site_version>& versions) {
+  boost::json::array listed;
+  for (const auto& one : versions)
+    listed.push_back({{"address", to_hex(one.address)}, {"number", one.update}});
+  return boost::json::serialize(boost::json::object{{"id", to_hex(feed)}, {"versions", std::move(listed)}});
+}
+
+void serve_versions(const feeds& of, const http_request& asked, const http_reply& reply) {
+  const auto topic = asked.parameter("topic");
+  if (topic.empty())
+    return reply(http_error(400, "name the feed with topic=NAME"));
+  const auto tell = answer_with(reply, std::bind_front(versions_json, own_feed_id(*of.service(), topic)));
+  if (asked.method != "DELETE")
+    return of.versions(topic, tell);
+  const auto spared = asked.has_parameter("spare") ? folders::file_address::parse(asked.parameter("spare"))
+                                                   : folders::file_address{};
+  if (!spared || !asked.has_parameter("keep"))
+    return reply(http_error(400, "write keep=NUMBER, and perhaps spare=ADDRESS"));
+  const auto keep = count_in(asked, "keep", UINT32_MAX, reply);
+  if (const auto keeps_here = keep ? switch_in(asked, "keep_here", reply) : std::nullopt)
+    of.trim(topic, {*keep, spared->hash, *keeps_here}, tell);
+}
+
 /// Makes a route whose path begins with an id, and whose first parameter is the number of an update.
 template <class Serve>
 api_route route_with_id(api_route route, Serve serve) {
@@ -144,6 +167,11 @@ std::vector<api_route> feed_routes(const feeds& of) {
     storing(
       {.path = "", .serve = std::bind_front(put_update, of), .method = "POST", .parameters = {"topic"}}),
     {"/pins", [of](const http_request&, const http_reply& reply) { of.pins(answer_with(reply, pins_json)); }},
+    {.path = "/versions", .serve = std::bind_front(serve_versions, of), .parameters = {"topic"}},
+    {.path = "/versions",
+     .serve = std::bind_front(serve_versions, of),
+     .method = "DELETE",
+     .parameters = {"topic", "keep", "spare", "keep_here"}},
     storing({"/*/pin", std::bind_front(change_pin, of), "POST"}),
     {"/*/pin", std::bind_front(change_pin, of), "DELETE"},
     route_with_id({.path = "/*", .serve = {}, .parameters = {"number"}}, get),

@@ -99,7 +99,8 @@ void await_numbers(const service_pointer& service, want_copies wanted, std::opti
         return done(*found);
       auto next = wanted;
       next.upload = *last;
-      if (last->chunks == 0 && !wanted.upload.traits.is_plain())
+      const bool was_removed = wanted.upload.claim != no_claim && last->claim == no_claim;
+      if (was_removed || (last->chunks == 0 && !wanted.upload.traits.is_plain()))
         return done(
           unexpected(chunk_problem{409, "this node does not keep all of it (put or pin it first)"}));
       auto order = next;
@@ -286,7 +287,10 @@ void files::await_copies(const digest& file, std::size_t copies, answer<std::siz
     folders::sniff_folder(file_source_of(service), file, shape->size, [=](const auto& is_folder) {
       // If that is not known, only the store can tell which chunks there are.
       const group_traits traits{is_folder.value_or(true), shape->parity > 0};
-      await_upload(service, {file, shape->size, copies, {.traits = traits}}, done);
+      ask_for_user<&own_claims::reclaim>(
+        service, {file}, done, [=, size = shape->size](const auto& user, auto) {
+          await_upload(service, {file, size, copies, {.traits = traits}}, user);
+        });
     });
   });
 }
@@ -303,38 +307,66 @@ std::shared_ptr<http_body> files::read(const digest& file, std::uint64_t first, 
                                         first + std::min(size, ~first)); // without an overflow
 }
 
-void files::pin(const digest& file, bool only_if_listed, answer<std::uint64_t> done) const {
-  if (!store::admit_to_keep(service_, done))
+void pin_for_node(const service_pointer& service, const digest& file, bool only_if_listed,
+                  files::answer<std::uint64_t> done) {
+  if (!store::admit_to_keep(service, done))
     return;
   ask_for_user<&chunk_store::begin_pin>(
-    service_, {file, only_if_listed}, std::move(done),
-    [service = service_, file](const auto& user, auto pinned) { pin_chunks(service, file, *pinned, user); });
+    service, {file, only_if_listed}, std::move(done),
+    [service, file](const auto& user, auto pinned) { pin_chunks(service, file, *pinned, user); });
+}
+
+void files::pin(const digest& file, answer<std::uint64_t> done) const {
+  ask_for_user<&site_versions::note_users>(
+    service_, {file}, std::move(done),
+    [service = service_, file](const auto& user, auto) { pin_for_node(service, file, false, user); });
+}
+
+void files::complete_pin(const digest& file, answer<std::uint64_t> done) const {
+  pin_for_node(service_, file, true, std::move(done));
 }
 
 void files::unpin(const digest& file, answer<std::monostate> done) const {
   ask_for_user<&chunk_store::unpin>(service_, {file}, std::move(done));
 }
 
-void files::remove(const digest& file, answer<std::monostate> done) const {
-  remove_from_feed(file, "", std::move(done));
-}
-
-void files::remove_from_feed(const digest& file, const std::string& feed, answer<std::monostate> done) const {
-  const auto removed = [service = service_](const auto& user, auto was_kept) {
+static void remove_kept(const service_pointer& service, const digest& file, const std::string& feed,
+                        bool ends_claims, files::answer<std::monostate> done) {
+  const auto removed = [service](const auto& user, auto was_kept) {
     // The user does not wait for this. If it fails, the store tries again, and logs why.
-    store::free_space<&chunk_store::free_space>(service, false, answer<int>{[](const auto&) {}}, 0);
+    store::free_space<&chunk_store::free_space>(service, false, files::answer<int>{[](const auto&) {}}, 0);
     *was_kept ? user(std::monostate{})
               : user(unexpected(chunk_problem{
                   404, "this node does not keep the file (ask the node that it was put or pinned on)"}));
   };
-  ask_for_user<&pinned_feeds::list>(
-    service_, {}, std::move(done), [=, service = service_](const auto& user, auto pins) {
-      for (const auto& pin : *pins)
-        if ((pin.content == file || pin.complete == file) && file != digest{} && to_hex(pin.feed) != feed)
-          return user(unexpected(chunk_problem{409, "the pinned feed:" + to_hex(pin.feed) +
-                                                      " needs this file (unpin that feed first)"}));
-      ask_for_user<&chunk_store::remove>(service, {file}, user, removed);
+  ask_for_user<&pinned_feeds::list>(service, {}, std::move(done), [=](const auto& user, auto pins) {
+    for (const auto& pin : *pins)
+      if ((pin.content == file || pin.complete == file) && file != digest{} && to_hex(pin.feed) != feed)
+        return user(unexpected(chunk_problem{409, "the pinned feed:" + to_hex(pin.feed) +
+                                                    " needs this file (unpin that feed first)"}));
+    ask_for_user<&feed_table::latest_of_own>(service, {}, user, [=](const auto& tell, auto feeds) {
+      for (const auto& [id, number, latest] : *feeds)
+        if (ends_claims && latest && overlay_file_in(*latest) == file && file != digest{} &&
+            to_hex(id) != feed)
+          return tell(unexpected(chunk_problem{
+            409, fmt::format("feed:{0} leads to this file (`troupe rm feed:{0}` takes the site away, and "
+                             "--keep-copies leaves it on other nodes)",
+                             to_hex(id))}));
+      ask_for_user<&chunk_store::remove>(service, {file, ends_claims}, tell, removed);
     });
+  });
+}
+
+void files::remove(const digest& file, answer<std::monostate> done) const {
+  remove_kept(service_, file, "", true, std::move(done));
+}
+
+void files::remove_here(const digest& file, answer<std::monostate> done) const {
+  remove_kept(service_, file, "", false, std::move(done));
+}
+
+void files::remove_from_feed(const digest& file, const std::string& feed, answer<std::monostate> done) const {
+  remove_kept(service_, file, feed, true, std::move(done));
 }
 
 void files::status(answer<store_state> done) const {
@@ -371,8 +403,8 @@ void files::check(std::function<bool(const store::check_report&)> goes_on,
         return repair_feed(of.service_, file, then);
       if (!kept || kept->front().is_pinned)
         return of.complete_pin(file, answer<std::uint64_t>{ignore_result});
-      of.pin(file, answer<std::uint64_t>{
-                     [=](const auto&) { of.unpin(file, answer<std::monostate>{ignore_result}); }});
+      pin_for_node(of.service_, file, false,
+                   [=](const auto&) { of.unpin(file, answer<std::monostate>{ignore_result}); });
     });
   };
   store::check_store<&chunk_store::check_some>(service_, {}, std::move(goes_on), repair, done);

@@ -183,7 +183,9 @@ void pin_file(const files& of, const digest& file, const http_request& asked, co
 }
 
 void remove_file(const files& of, const digest& file, const http_request& asked, const http_reply& reply) {
-  of.remove_from_feed(file, std::string{asked.parameter("feed")}, answer_done(reply));
+  if (const auto keeps_copies = switch_in(asked, "keep_copies", reply))
+    *keeps_copies ? of.remove_here(file, answer_done(reply))
+                  : of.remove_from_feed(file, std::string{asked.parameter("feed")}, answer_done(reply));
 }
 
 void unpin_file(const files& of, const digest& file, const http_request&, const http_reply& reply) {
@@ -216,23 +218,28 @@ void serve_upload(const files& of, bool is_pack, const http_request& asked, cons
   if (!body)
     return;
   body->allow(UINT64_MAX);
-  of.put_with(
-    body, {static_cast<std::uint8_t>(*parity), is_pack}, [=](const expected<digest, chunk_problem>& file) {
-      if (!file)
-        return reply(with_retry_hint(http_error(file.error().status, file.error().text), file.error()));
-      const auto tell = [reply, address = to_hex(*file)](const auto& how) {
-        json::object answer{{"address", address}}; // the file is stored in any case
-        if (!how)
-          answer["error"] = how.error().text;
-        const http_response told{how ? 200 : how.error().status, "application/json",
-                                 json::serialize(answer) + "\n"};
-        reply(how ? told : with_retry_hint(told, how.error()));
-      };
-      const auto spread = [=](const expected<std::uint64_t, chunk_problem>& pinned) {
-        pinned && *copies > 0 ? of.await_copies(*file, *copies, tell) : tell(pinned);
-      };
-      *pins ? of.pin(*file, spread) : spread(0);
-    });
+  const put_options options{static_cast<std::uint8_t>(*parity), is_pack,
+                            std::string{asked.parameter("version_of")}};
+  of.put_with(body, options,
+              [=, is_version = !options.version_of.empty()](const expected<digest, chunk_problem>& file) {
+                if (!file)
+                  return reply(
+                    with_retry_hint(http_error(file.error().status, file.error().text), file.error()));
+                const auto tell = [reply, address = to_hex(*file)](const auto& how) {
+                  json::object answer{{"address", address}}; // the file is stored in any case
+                  if (!how)
+                    answer["error"] = how.error().text;
+                  const http_response told{how ? 200 : how.error().status, "application/json",
+                                           json::serialize(answer) + "\n"};
+                  reply(how ? told : with_retry_hint(told, how.error()));
+                };
+                const auto spread = [=](const expected<std::uint64_t, chunk_problem>& pinned) {
+                  pinned && *copies > 0 ? of.await_copies(*file, *copies, tell) : tell(pinned);
+                };
+                if (!*pins)
+                  return spread(0);
+                is_version ? pin_for_node(of.service(), *file, false, spread) : of.pin(*file, spread);
+              });
 }
 
 std::vector<api_route> chunk_routes(const files& of) {
@@ -243,7 +250,7 @@ std::vector<api_route> chunk_routes(const files& of) {
     serve_upload(of, false, asked, reply);
   };
   // A name is allowed, as for other files, but those in the overlay do not keep it.
-  const std::vector<std::string> parameters{"pin", "copies", "name", "parity", "secrets"};
+  const std::vector<std::string> parameters{"pin", "copies", "name", "parity", "secrets", "version_of"};
   std::vector<api_route> routes{
     {"", state},
     {"/files", [of](const http_request&, const http_reply& reply) { list_files(of, reply); }},
@@ -251,7 +258,10 @@ std::vector<api_route> chunk_routes(const files& of) {
     storing(
       {.path = "/*", .serve = put, .method = "PUT", .parameters = parameters}), // for `curl -T FILE URL/`
     {"/*", with_file(of, get_file)},
-    {"/*", with_file(of, remove_file), "DELETE"},
+    {.path = "/*",
+     .serve = with_file(of, remove_file),
+     .method = "DELETE",
+     .parameters = {"feed", "keep_copies"}},
     {"/*/status", with_file(of, describe_file)},
     {.path = "/*/check", .serve = with_file(of, check_file), .method = "POST", .parameters = {"repair"}},
     {.path = "/*/copies", .serve = with_file(of, await_copies), .method = "POST", .parameters = {"copies"}},

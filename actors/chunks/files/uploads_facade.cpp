@@ -22,6 +22,7 @@ struct stored_file {
   digest address;
   std::uint64_t size;   ///< bytes
   std::uint64_t chunks; ///< on all levels; those that occur several times count as often
+  digest claim = no_claim;
 };
 
 /// Sends chunks to the store, as an upload or as a pin.
@@ -74,11 +75,14 @@ protected:
       order_with_room<&chunk_store::end_pin>(
         {*pinned_, chunks_}, [this, file](auto is_pinned) { *is_pinned ? end(file) : was_unpinned(); });
     else
-      order_with_room<&chunk_store::finish_upload>({ticket_, address}, [this, file](auto) { end(file); });
+      order_with_room<&chunk_store::finish_upload>({ticket_, address, purpose_}, [this, file](auto claim) {
+        end(stored_file{file.address, file.size, file.chunks, *claim});
+      });
   }
 
   service_pointer service_;
   std::optional<digest> pinned_; ///< the file, if its chunks are to be pinned
+  upload_purpose purpose_;
   bool is_bundle_ = false;
   std::uint64_t chunks_ = 0; ///< that were sent to the store
 
@@ -95,10 +99,12 @@ private:
 /// Cuts a file or a pack into chunks.
 class file_upload final : public chunk_upload {
 public:
-  file_upload(const service_pointer& service, std::shared_ptr<http_body> body, put_options options,
+  file_upload(const service_pointer& service, std::shared_ptr<http_body> body, const put_options& options,
               std::function<void(outcome)> done)
     : chunk_upload(service, service->uploads, std::move(body), std::move(done)), parity_(options.parity) {
     is_bundle_ = options.is_pack;
+    if (!options.version_of.empty())
+      purpose_.version_of = own_feed_id(*service, options.version_of);
   }
   /// The body begins with this batch of the file.
   void pin_from(const digest& file, std::uint64_t batch) {
@@ -217,10 +223,12 @@ public:
     std::optional<digest> repair; ///< the address of that upload
     std::function<bool(const health&)> goes_on;
     std::shared_ptr<health> found;
+    digest file;
   };
   health_check(const service_pointer& service, plan work, std::function<void(outcome)> done)
     : chunk_upload(service, service->links.caller, whole_body(""), std::move(done)), work_(std::move(work)) {
     is_bundle_ = true;
+    purpose_.repair_of = work_.file;
   }
 
 private:
@@ -296,7 +304,8 @@ void store_upload(const service_pointer& service, std::shared_ptr<http_body> con
                   files::answer<want_copies> done) {
   const auto stored = [options, done = std::move(done)](const chunk_upload::outcome& result) {
     done(result.map([&](const stored_file& file) {
-      return want_copies{file.address, file.size, {}, {.traits = {options.is_pack, options.parity > 0}}};
+      return want_copies{
+        file.address, file.size, {}, {.traits = {options.is_pack, options.parity > 0}, .claim = file.claim}};
     }));
   };
   std::make_shared<file_upload>(service, std::move(content), options, stored)->start();
@@ -353,7 +362,7 @@ void check_chunks(const service_pointer& service, const digest& file, bool repai
                                        [each](auto here) { each(0, here ? here->front() : bytes{}); });
       };
     }
-    const health_check::plan work{std::make_shared<chunk_walk>(file, with), repair, goes_on, found};
+    const health_check::plan work{std::make_shared<chunk_walk>(file, with), repair, goes_on, found, file};
     std::make_shared<health_check>(service, work, counted)->start();
   });
 }

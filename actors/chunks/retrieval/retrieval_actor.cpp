@@ -148,6 +148,7 @@ struct retrieval_state {
     chunk_batch batch{{}, chunks};
     for (const auto& found : *chunks)
       batch.chunks.push_back({found.address, found.chunk});
+    batch.claims.assign(batch.chunks.size(), cache_claim); // The streams bring their true claims.
     // If there is no room, others have the chunks. Streams report a disk that has failed.
     store::ask<&chunk_store::put>(service->store, {std::move(batch)}, asker{self}, [](const auto&) {});
   }

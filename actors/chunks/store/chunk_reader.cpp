@@ -39,4 +39,22 @@ expected<std::vector<bytes>, store::store_errc> read_intact(store::value_reader&
   return chunks;
 }
 
+expected<std::vector<bytes>, store::store_errc>
+read_or_forget(store::value_store& values, const std::vector<digest>& addresses,
+               const std::function<bool(const digest&)>& may_be_read) {
+  auto chunks = read_together(values.reader(), addresses, may_be_read);
+  for (std::size_t i = 0; i < addresses.size(); ++i) {
+    const auto& address = addresses[i];
+    if (!chunks[i].empty() || !may_be_read(address))
+      continue;
+    auto chunk = values.read_all({&address, 1}, chunk_data_max);
+    if (!chunk && chunk.error() == store::store_errc::record_damaged)
+      chunk = values.forget(address).map([] { return bytes{}; });
+    if (!chunk)
+      return unexpected(chunk.error());
+    chunks[i] = *std::move(chunk);
+  }
+  return chunks;
+}
+
 } // namespace troupe::chunks

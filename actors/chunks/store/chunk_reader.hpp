@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Reads the chunks of a store, and changes nothing. So these functions can also run beside the store's
-// thread, on a value_view. Blocking.
+// Reads the chunks of a store. The functions that take a value_reader change nothing, so they can also run
+// beside the store's thread, on a value_view. Blocking.
 #pragma once
 
-#include "actors/store/segments/value_reader.hpp"
+#include "actors/store/segments/value_store.hpp"
 
 namespace troupe::chunks {
 
@@ -16,5 +16,9 @@ std::vector<bytes> read_together(store::value_reader values, std::span<const dig
 /// knows whether an own update is durable yet, and so may be passed on.
 expected<std::vector<bytes>, store::store_errc> read_intact(store::value_reader& values,
                                                             const std::vector<digest>& addresses);
+/// Likewise for the store's writer, which forgets the chunks that are damaged.
+expected<std::vector<bytes>, store::store_errc>
+read_or_forget(store::value_store& values, const std::vector<digest>& addresses,
+               const std::function<bool(const digest&)>& may_be_read);
 
 } // namespace troupe::chunks

@@ -30,14 +30,17 @@ store_result<> chunk_space::make_room(std::uint64_t bytes, store::writer by, std
   using role = group_table::role;
   if (bytes == 0)
     return {};
-  std::vector<std::tuple<std::size_t, std::uint64_t, place>> ranked; // the farthest first, then the oldest
+  // The unwanted ones come first, and then the farthest. Among equals, the oldest goes first.
+  std::vector<std::tuple<std::size_t, std::uint64_t, place>> ranked;
   for (const auto& [at, group] : groups_.all()) {
     if (group.use != role::held)
       continue;
-    if (!serves_)
+    if (groups_.is_unwanted(group))
       ranked.emplace_back(0, group.age, at);
+    else if (!serves_)
+      ranked.emplace_back(1, group.age, at);
     else if (by == store::writer::owner ? is_within(at, safe_) : is_passed_on(at))
-      ranked.emplace_back(std::min(at.first, depth()), group.age, at);
+      ranked.emplace_back(1 + std::min(at.first, depth()), group.age, at);
   }
   std::ranges::sort(ranked);
   std::vector<place> places;
@@ -47,12 +50,17 @@ store_result<> chunk_space::make_room(std::uint64_t bytes, store::writer by, std
     ids.push_back(groups_.all().at(at).id);
   }
   const auto needed = values_.audit().count_to_free(ids, std::max(bytes, possible));
+  refusals_ += needed ? 0U : 1U;
   if (!needed)
     return unexpected(needed.error());
+  const auto unwanted =
+    static_cast<std::size_t>(std::ranges::count_if(places, std::bind_front(&chunk_space::is_unwanted, this)));
+  if (*needed <= unwanted)
+    ids.resize(unwanted);
   const auto tenth = std::min(values_.used(), values_.quota()) / 10;
-  places.resize(values_.audit().count_to_free(ids, bytes + tenth).value_or(*needed));
+  places.resize(values_.audit().count_to_free(ids, bytes + tenth).value_or(std::max(*needed, unwanted)));
   if (serves_ && withdrawal_.expired() &&
-      !std::ranges::all_of(places, [&](const place& at) { return is_passed_on(at); }))
+      !std::ranges::all_of(places, [&](const place& at) { return is_unwanted(at) || is_passed_on(at); }))
     return unexpected(store::store_errc::relied_on);
   const auto before = values_.size();
   const auto done = delete_groups(places);
@@ -63,19 +71,58 @@ store_result<> chunk_space::make_room(std::uint64_t bytes, store::writer by, std
 store_result<> chunk_space::collect_garbage(bool all) {
   std::vector<place> garbage;
   for (const auto& [at, group] : groups_.all())
-    if (group.use == group_table::role::held && (all || !serves_ || is_passed_on(at)))
+    if (group.use == group_table::role::held && (all || !serves_ || is_unwanted(at) || is_passed_on(at)))
       garbage.push_back(at);
   return delete_groups(garbage);
 }
 
-/// First notes the loss, so that no progress claims the chunks after a crash.
+bool chunk_space::has_lists_beyond(std::uint64_t quota) const {
+  return groups_.listed() > quota / sizeof(digest) ||
+         groups_.all().size() > (2 * unwanted_max) + (quota / chunk_size);
+}
+
+store_result<> chunk_space::check_lists() const {
+  if (has_lists_beyond(values_.quota()))
+    return unexpected(store::store_errc::quota_exceeded);
+  return {};
+}
+
+store_result<> chunk_space::give_up(const digest& file, bool ends_claims) {
+  std::vector<place> ending, held, unneeded;
+  if (const auto known = groups_.by_file().find(file); known != groups_.by_file().end())
+    for (const auto& at : known->second)
+      (ends_claims && groups_.all().at(at).claim != no_claim ? ending
+       : would_come_back(at)                                 ? held
+                                                             : unneeded)
+        .push_back(at);
+  auto done = groups_.drop_pin(file).and_then([&] { return delete_groups(unneeded); });
+  for (const auto& at : ending)
+    done = done.and_then([&] { return groups_.remove(at); });
+  for (const auto& at : held)
+    done = done.and_then([&] { return groups_.change_use(at, group_table::role::held); });
+  return done;
+}
+
+store_result<> chunk_space::limit_unwanted() {
+  std::vector<place> unwanted;
+  for (const auto& [claim, claimed] : groups_.by_claim())
+    if (claimed.has_ended)
+      std::ranges::copy_if(claimed.places, std::back_inserter(unwanted),
+                           std::bind_front(&chunk_space::is_unwanted, this));
+  const bool has_long_lists = has_lists_beyond(values_.quota() / 2);
+  const auto surplus = unwanted.size() - std::min(unwanted.size(), has_long_lists ? 0 : unwanted_max);
+  std::ranges::sort(unwanted, {}, [this](const place& at) { return groups_.all().at(at).age; });
+  return delete_groups(std::span{unwanted}.first(surplus));
+}
+
+/// First notes the loss, so that no progress claims the chunks after a crash. Nobody counts on unwanted
+/// groups.
 store_result<> chunk_space::delete_groups(std::span<const place> places) {
-  if (places.empty())
-    return {};
   std::bitset<bin_count> losing;
   for (const auto& at : places)
-    losing.set(is_passed_on(at) ? at.first : bin_count - 1);
-  auto done = ledger_.note_loss(losing);
+    if (!is_unwanted(at))
+      losing.set(is_passed_on(at) ? at.first : bin_count - 1);
+  auto done = losing.any() ? ledger_.note_loss(losing) : store_result<>{};
   for (auto at = places.begin(); done && at != places.end(); ++at)
     done = groups_.remove(*at);
   return done;

@@ -13,6 +13,8 @@ using withdrawal = std::shared_ptr<const void>;
 class chunk_space {
 public:
   using place = group_table::place;
+  /// Beyond so many unwanted groups, the oldest go although the quota has room, as each one takes memory.
+  static constexpr std::size_t unwanted_max = 65'536;
 
   chunk_space(store::value_store& values, group_table& groups, bin_ledger& ledger)
     : values_(values), groups_(groups), ledger_(ledger) {}
@@ -37,6 +39,14 @@ public:
   store_result<> make_room(std::uint64_t bytes, store::writer by, std::uint64_t possible = 0);
   /// Deletes the chunks of others that are not needed here. `all`: also those that are.
   store_result<> collect_garbage(bool all);
+  /// Fails with quota_exceeded if the groups have too many addresses for the disk, or are too many for
+  /// memory.
+  store_result<> check_lists() const;
+  /// Deletes unwanted groups if there are too many, or if the lists have become too large.
+  store_result<> limit_unwanted();
+  /// Unpins a file, and deletes the groups that were put or pinned with it. Those that peers would send again
+  /// become held ones, unless their claim is about to end.
+  store_result<> give_up(const digest& file, bool ends_claims);
   store_result<> delete_groups(std::span<const place> places);
 
   /// Whether the node is responsible for a group, and a peer would send it again if it were deleted.
@@ -45,6 +55,9 @@ public:
   const bin_numbers& copied() const { return copied_; }
   /// Chunks that were deleted to make room.
   std::uint64_t deleted() const { return deleted_; }
+  /// How often there was not enough to delete.
+  std::uint64_t refusals() const { return refusals_; }
+  bool is_crowded() const { return serves_ && values_.used() > values_.quota() / 4 * 3; }
 
 private:
   /// The first bin that the node is responsible for, by its own depth or by that of a peer.
@@ -52,7 +65,9 @@ private:
   bool is_within(const place& at, const bin_numbers& confirmed) const {
     return groups_.all().at(at).last <= confirmed[at.first] && !groups_.is_unlisted(at);
   }
+  bool has_lists_beyond(std::uint64_t quota) const;
   bool is_passed_on(const place& at) const;
+  bool is_unwanted(const place& at) const { return groups_.is_unwanted(groups_.all().at(at)); }
 
   store::value_store& values_;
   group_table& groups_;
@@ -62,6 +77,7 @@ private:
   std::size_t counted_on_ = bin_count;
   std::weak_ptr<const void> withdrawal_;
   std::uint64_t deleted_ = 0;
+  std::uint64_t refusals_ = 0;
 };
 
 } // namespace troupe::chunks

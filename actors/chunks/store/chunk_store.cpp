@@ -24,17 +24,35 @@ store_result<> for_all(const auto& items, const auto& work) {
   return {};
 }
 
+bool may_be_ending(const store::value_store::value& chunk) {
+  return chunk.data.size() == ending_size;
+}
+
+group_table::group group_of(const feed_update& update) {
+  return {
+    .id = {}, .last = 0, .use = group_table::role::pinned, .file = update.feed(), .update = update.number};
+}
+
 } // namespace
 
 // ---- opening
 
+chunk_store::chunk_store(std::shared_ptr<store::value_store> values, const digest& self,
+                         std::shared_ptr<address_filter> filter, const secret_source& secrets)
+  : values_(std::move(values)), filter_(std::move(filter)), self_(self),
+    intake_({*values_, *filter_, groups_, space_}, self, secrets ? secrets() : digest{},
+            std::bind_front(&chunk_store::add_held, this)),
+    claims_(*values_, groups_, ledger_, secrets,
+            [this](const auto& ending) { return add_held({ending}, no_claim); }) {}
+
 store_result<std::shared_ptr<chunk_store>> chunk_store::open(std::shared_ptr<store::value_store> values,
                                                              const digest& self, bool complete,
                                                              std::uint64_t random,
-                                                             std::shared_ptr<address_filter> filter) {
+                                                             std::shared_ptr<address_filter> filter,
+                                                             const secret_source& secrets) {
   if (!filter)
     filter = std::make_shared<address_filter>(values->quota() / chunk_size);
-  const std::shared_ptr<chunk_store> opened{new chunk_store{values, self, std::move(filter)}};
+  const std::shared_ptr<chunk_store> opened{new chunk_store{values, self, std::move(filter), secrets}};
   opened->damage_told_ = values->forgotten(); // Below, that damage gives the store a new epoch.
   const auto before = values->size();
   auto done =
@@ -56,6 +74,8 @@ store_result<> chunk_store::load(std::uint64_t random) {
   groups_.load(*collections);
   feeds_.load(*collections);
   feed_pins_.load(*collections);
+  claims_.load(*collections);
+  versions_.load(*collections);
   for (const auto& [id, expires, content] : *collections)
     if (id[0] == state_kind)
       ledger_.load(content);
@@ -74,19 +94,7 @@ store_result<std::vector<bytes>> chunk_store::read(const std::vector<digest>& ad
   const auto may_be_read = [this](const digest& address) {
     return filter_->may_have(address) && !feeds_.withholds(address);
   };
-  auto chunks = read_together(values_->reader(), addresses, may_be_read);
-  for (std::size_t i = 0; i < addresses.size(); ++i) {
-    const auto& address = addresses[i];
-    if (!chunks[i].empty() || !may_be_read(address))
-      continue;
-    auto chunk = values_->read_all({&address, 1}, chunk_data_max);
-    if (!chunk && chunk.error() == store_errc::record_damaged)
-      chunk = values_->forget(address).map([] { return bytes{}; });
-    if (!chunk)
-      return unexpected(chunk.error());
-    chunks[i] = *std::move(chunk);
-  }
-  return chunks;
+  return read_or_forget(*values_, addresses, may_be_read);
 }
 
 store_result<listed_chunks> chunk_store::list(std::size_t bin, std::uint64_t first, std::uint64_t last,
@@ -98,7 +106,7 @@ store_result<listed_chunks> chunk_store::list(std::size_t bin, std::uint64_t fir
       // If nothing was found, the answer covers the whole range, so that the peer does not ask again. No
       // chunk can appear in it later, as peers only ask for numbers that have been given out.
       return listed_chunks{found.addresses, first, found.addresses.empty() && last != 0 ? last : found.last,
-                           newest};
+                           newest, found.claims};
     });
 }
 
@@ -124,8 +132,7 @@ store_summary chunk_store::summary() const {
 
 /// Lists chunks in new groups, and stores the data that is missing. The groups of an upload only take a
 /// number for their id, and are not declared yet: if the node ends, they are deleted when it starts again.
-store_result<> chunk_store::add(const chunk_batch& batch, role use, const digest& file, open_upload* upload,
-                                std::uint64_t update) {
+store_result<> chunk_store::add(const chunk_batch& batch, group_table::group as, open_upload* upload) {
   std::array<std::vector<store::value_store::value>, bins> by_bin;
   std::set<digest> seen;
   for (const auto& chunk : batch.chunks)
@@ -133,7 +140,9 @@ store_result<> chunk_store::add(const chunk_batch& batch, role use, const digest
       by_bin[std::min(overlay::proximity(self_, chunk.key), bins - 1)].push_back(chunk);
       filter_->add(chunk.key);
     }
-  const auto by = upload ? upload->by : use == role::pinned ? writer::owner : writer::peer;
+  // chunk_intake has decided whether endings need room.
+  const bool is_owners = as.use == role::pinned || std::ranges::all_of(batch.chunks, may_be_ending);
+  const auto by = is_owners ? writer::owner : upload ? upload->by : writer::peer;
   for (std::size_t bin = 0; bin < bins; ++bin)
     for (std::span rest{by_bin[bin]}; !rest.empty();) {
       const auto some = rest.first(std::min(rest.size(), group_table::chunks_max));
@@ -151,24 +160,26 @@ store_result<> chunk_store::add(const chunk_batch& batch, role use, const digest
         upload->groups.emplace_back(id, some.size());
         upload->bytes += values_->used() - std::min(used, values_->used());
       } else if (done) {
-        done = groups_.save({bin, *first}, {id, ledger_.newest()[bin], use, file, 0, traits, update});
+        std::tie(as.id, as.last, as.traits) = std::tuple{id, ledger_.newest()[bin], traits};
+        done = groups_.save({bin, *first}, as);
       }
       if (!done) {
         values_->discard(id);
         return done;
       }
     }
-  return update == 0 ? feeds_.note(batch.chunks) : store_result<>{};
+  for (const auto& chunk : batch.chunks)
+    groups_.note_stored(chunk);
+  return as.update == 0 ? feeds_.note(batch.chunks) : store_result<>{};
 }
 
-/// A peer is going to hear that this chunk is here. It must learn if the chunk goes with an undone upload.
-void chunk_store::rely_on(const digest& address) {
-  if (unfinished_ && unfinished_->may_have(address))
-    uploads_.each([](open_upload& upload) { upload.is_relied_on = true; });
+store_result<> chunk_store::add_held(std::vector<store::value_store::value> chunks, const digest& claim) {
+  return add({std::move(chunks)}, {.id = {}, .last = 0, .claim = claim});
 }
 
 store_result<std::vector<bool>> chunk_store::find_missing(const std::vector<digest>& addresses,
-                                                          const ticket& upload) {
+                                                          const ticket& upload,
+                                                          const std::vector<digest>& claims) {
   const auto damaged = values_->forgotten();
   const auto chunks = read(addresses);
   damage_told_ += values_->forgotten() - damaged; // this peer sends them again
@@ -178,34 +189,16 @@ store_result<std::vector<bool>> chunk_store::find_missing(const std::vector<dige
   chunk_batch found;
   for (std::size_t i = 0; i < addresses.size(); ++i) {
     missing.push_back((*chunks)[i].empty());
-    if (missing.back())
-      continue;
-    found.chunks.push_back({addresses[i], {}});
-    if (auto* const open = uploads_.find(upload))
+    if (auto* const open = missing.back() ? nullptr : uploads_.find(upload)) {
+      found.chunks.push_back({addresses[i], {}});
       open->traits.has_other_kinds |= is_of_other_kind((*chunks)[i]);
-    if (!upload)
-      rely_on(addresses[i]);
+    }
   }
-  auto done = upload ? add_to_upload(upload, found) : store_result<>{};
-  if (done && found.chunks.size() < addresses.size()) // before the peer sends them
-    done = space_.make_room_for_peer(chunk_data_max);
-  return done.map([&] { return std::move(missing); });
-}
-
-store_result<> chunk_store::put(const chunk_batch& batch) {
-  std::vector<store::value_store::value> missing;
-  std::uint64_t size = 0;
-  for (const auto& chunk : batch.chunks) {
-    const auto is_stored = filter_->may_have(chunk.key) ? values_->has(chunk.key) : false;
-    if (!is_stored)
-      return unexpected(is_stored.error());
-    *is_stored ? rely_on(chunk.key) : missing.push_back(chunk);
-    size += *is_stored ? 0 : chunk.data.size();
-  }
-  if (missing.empty())
-    return {};
-  return space_.make_room_for_peer(size).and_then(
-    [&] { return add({std::move(missing)}, role::held, {}, nullptr); });
+  if (!upload)
+    return intake_.consider(addresses, claims, std::move(missing));
+  return add_to_upload(upload, found)
+    .and_then([&] { return intake_.make_room_before(addresses, missing); })
+    .map([&] { return std::move(missing); });
 }
 
 store_result<stream_progress> chunk_store::find_progress(const digest& stream, std::uint64_t epoch,
@@ -248,11 +241,7 @@ store_result<> chunk_store::begin_upload(const ticket& upload, writer by, std::u
     if (const auto done = space_.make_room(needed - room, by, space_.excess(size));
         !done && done.error() != store_errc::quota_exceeded)
       return done;
-  open_upload begun{by}; // inherits is_relied_on, as it may become the only holder of such a chunk
-  uploads_.each([&](const open_upload& other) { begun.is_relied_on |= other.is_relied_on; });
-  uploads_.begin(upload, begun);
-  if (!unfinished_)
-    unfinished_.emplace(values_->quota() / chunk_size);
+  uploads_.begin(upload, {by});
   return {};
 }
 
@@ -260,14 +249,10 @@ store_result<> chunk_store::add_to_upload(const ticket& upload, const chunk_batc
   auto* const open = uploads_.find(upload);
   if (!open)
     return unexpected(store_errc::restarted);
-  std::uint64_t size = 0;
-  for (const auto& chunk : batch.chunks) {
-    size += chunk.data.size();
-    unfinished_->add(chunk.key); // also if it is stored, as its other groups may be deleted meanwhile
-  }
+  const auto size = intake_.room_for(batch.chunks);
   // The owner's upload may exceed the quota until it is finished.
   auto done = open->by == writer::peer && size > 0 ? space_.make_room_for_peer(size) : store_result<>{};
-  done = done.and_then([&] { return add(batch, role::own, {}, open); });
+  done = done.and_then([&] { return add(batch, {}, open); });
   if (done && open->bytes > values_->quota())
     done = unexpected(store_errc::quota_exceeded);
   if (!done)
@@ -288,18 +273,28 @@ store_result<> chunk_store::make_room_for(std::vector<digest> groups, writer by,
   });
 }
 
-store_result<> chunk_store::finish_upload(const ticket& upload, const digest& file) {
+store_result<digest> chunk_store::finish_upload(const ticket& upload, const digest& file,
+                                                const upload_purpose& purpose) {
   auto* const open = uploads_.find(upload);
   if (!open)
     return unexpected(store_errc::restarted);
   const auto room = make_room_for({}, open->by, open);
   if (room || room.error() != store_errc::relied_on)
     uploads_.end(upload);
-  return room.and_then([&] { return publish(*open, file); });
+  const auto claim = room.and_then([&]() -> store_result<digest> {
+    if (file == digest{} || purpose.repair_of != digest{})
+      return file == digest{} ? purpose.claim : claims_.find(purpose.repair_of);
+    return versions_.note_upload(file, purpose.version_of, groups_.is_wanted_here(file)).and_then([&] {
+      return claims_.renew(file);
+    });
+  });
+  return claim.and_then([&](const digest& id) { return publish(*open, file, id); }).and_then([&] {
+    return claim;
+  });
 }
 
 /// Gives the groups their numbers. They replace those of an earlier upload of the file.
-store_result<> chunk_store::publish(open_upload& upload, const digest& file) {
+store_result<> chunk_store::publish(open_upload& upload, const digest& file, const digest& claim) {
   auto earlier = groups_.of_file(file, role::own);
   // A folder has the same address as its listing, and a small file the same with parity as without.
   std::erase_if(earlier, [&](const place& at) { return groups_.all().at(at).traits != upload.traits; });
@@ -308,8 +303,8 @@ store_result<> chunk_store::publish(open_upload& upload, const digest& file) {
   const auto number = [&](const std::pair<digest, std::size_t>& staged) {
     const std::size_t bin = staged.first[1];
     return ledger_.take_numbers(bin, staged.second).and_then([&](std::uint64_t first) {
-      const auto saved =
-        groups_.save({bin, first}, {staged.first, ledger_.newest()[bin], use, file, 0, upload.traits});
+      const auto saved = groups_.save(
+        {bin, first}, {staged.first, ledger_.newest()[bin], use, file, 0, upload.traits, 0, false, claim});
       return saved.map([&] { published.emplace_back(bin, first); });
     });
   };
@@ -317,26 +312,23 @@ store_result<> chunk_store::publish(open_upload& upload, const digest& file) {
   // What cannot be removed stays in the list of files, so nothing is lost. settle() deletes the rest.
   const auto removed =
     for_all(done ? earlier : published, [&](const place& at) { return groups_.remove(at); });
-  if (!done && upload.is_relied_on) // as in settle()
-    static_cast<void>(ledger_.note_loss());
   if (done || !removed)
     upload.groups.erase(upload.groups.begin(), upload.groups.begin() + std::ssize(published));
   return done;
 }
 
-store_result<bool> chunk_store::remove(const digest& file) {
-  const auto known = groups_.by_file().find(file);
-  if (known == groups_.by_file().end() && !groups_.pins().contains(file))
-    return false;
-  std::vector<place> held, unneeded;
-  if (known != groups_.by_file().end())
-    for (const auto& at : known->second)
-      (space_.would_come_back(at) ? held : unneeded).push_back(at);
-  return groups_.drop_pin(file)
-    .and_then([&] { return space_.delete_groups(unneeded); })
-    .and_then(
-      [&] { return for_all(held, [&](const place& at) { return groups_.change_use(at, role::held); }); })
-    .and_then([&] { return sync(); })
+/// The claims end last. After a crash in between, the copies stay, and the same call ends them.
+store_result<bool> chunk_store::remove(const digest& file, bool ends_claims) {
+  const bool is_kept = groups_.by_file().contains(file) || groups_.pins().contains(file) || claims_.has(file);
+  if (!is_kept)
+    return versions_.forget(file).map([] { return false; });
+  return space_.give_up(file, ends_claims)
+    .and_then([&] { return versions_.forget(file); })
+    .and_then([&] { return ends_claims ? store_result<>{} : claims_.forget(file); })
+    .and_then([&] {
+      claims_.end(file);
+      return sync();
+    })
     .map([] { return true; });
 }
 
@@ -369,7 +361,11 @@ store_result<bool> chunk_store::pin(const ticket& upload, const digest& root, st
        std::ranges::any_of(batch.chunks, is_of_other_kind, &store::value_store::value::data)))
     return give_up_pin(root, store_errc::quota_exceeded);
   const auto done =
-    add(batch, role::pinned, root, nullptr).and_then([&] { return groups_.save_pin(root, end); });
+    claims_.renew(root)
+      .and_then([&](const digest& claim) {
+        return add(batch, {.id = {}, .last = 0, .use = role::pinned, .file = root, .claim = claim});
+      })
+      .and_then([&] { return groups_.save_pin(root, end); });
   return done ? true : give_up_pin(root, done.error());
 }
 
@@ -396,7 +392,17 @@ store_result<bool> chunk_store::give_up_pin(const digest& root, store_errc why) 
       !groups_.pins().at(root).was_complete)
     done = groups_.drop_pin(root).and_then(
       [&] { return space_.delete_groups(groups_.of_file(root, role::pinned)); });
+  if (!groups_.pins().contains(root) && !groups_.by_file().contains(root))
+    claims_.end(root);
   return unexpected(done ? why : done.error());
+}
+
+store_result<> chunk_store::drop_pin(const digest& root) {
+  const bool was_pinned = groups_.pins().contains(root);
+  return groups_.unpin(root).map([&] {
+    if (was_pinned && !groups_.by_file().contains(root))
+      claims_.end(root);
+  });
 }
 
 // ---- feeds
@@ -407,7 +413,7 @@ store_result<> chunk_store::add_pinned(const feed_update& update) {
   const auto chunk = encode_update(update);
   const chunk_batch batch{{{address_of_update(update.feed(), update.number), chunk}}};
   return space_.make_room_for_peer(chunk.size())
-    .and_then([&] { return add(batch, role::pinned, update.feed(), nullptr, update.number); })
+    .and_then([&] { return add(batch, group_of(update)); })
     .and_then([&] { return feeds_.note(batch.chunks); });
 }
 
@@ -421,13 +427,19 @@ store_result<bool> chunk_store::add_update(const feed_update& update) {
   if (!is_taken || *is_taken)
     return is_taken.map(std::logical_not{});
   const auto chunk = encode_update(update);
-  const auto added = add({{{address, chunk}}}, role::pinned, feed, nullptr, update.number);
-  const auto synced = added.and_then([&] { return sync(); });
+  const auto added = add({{{address, chunk}}}, group_of(update));
+  const auto synced =
+    added.and_then([&] { return versions_.note_update(update); }).and_then([&] { return sync(); });
   if (const auto bin = std::min(overlay::proximity(self_, address), bins - 1); added && !synced)
     static_cast<void>(groups_.remove({bin, ledger_.newest()[bin]})); // otherwise the number is skipped
   if (!synced && values_->has(address).value_or(true))
     feeds_.withhold(address);
   return synced.map([] { return true; });
+}
+
+bool chunk_store::is_in_use(const digest& feed, const digest& file) {
+  const auto latest = feeds_.latest(feed);
+  return !latest || overlay_file_in(*latest) == file || feed_pins_.needs(file);
 }
 
 // ---- upkeep
@@ -441,21 +453,16 @@ store_result<std::uint64_t> chunk_store::collect_garbage(bool all) {
 
 void chunk_store::settle() {
   values_->require_intact_index();
-  bool has_lost = std::exchange(damage_told_, values_->forgotten()) != values_->forgotten();
+  const bool has_lost = std::exchange(damage_told_, values_->forgotten()) != values_->forgotten();
   uploads_.sweep([&](const open_upload& upload) {
-    const auto before = values_->size();
     for (const auto& [id, count] : upload.groups)
       values_->discard(id);
-    has_lost = has_lost || (upload.is_relied_on && values_->size() < before);
   });
-  if (uploads_.empty())
-    unfinished_.reset();
   if (has_lost) // peers hear of it even if it cannot be saved; tidy() reports a disk that has failed
     static_cast<void>(ledger_.note_loss().and_then([&] { return groups_.check_pins(); }));
 }
 
 store_result<bool> chunk_store::tidy(std::uint64_t wall_ms) {
-
   const auto before = values_->size();
   const auto done =
     custody_.expire(wall_ms)
@@ -463,23 +470,10 @@ store_result<bool> chunk_store::tidy(std::uint64_t wall_ms) {
       .and_then([&](auto) { return values_->size() < before ? ledger_.note_loss() : store_result<>{}; })
       .and_then([&] { return groups_.check_pins(); })
       .and_then([&] { return feed_pins_.sweep(); })
+      .and_then([&] { return space_.limit_unwanted(); })
       .and_then([&] { return sync_all(); });
   const auto freed = values_->compact(); // in any case, as the rest may need room on the disk
   return done || (freed && *freed) ? freed : unexpected(done.error());
-}
-
-std::string chunk_store::broken_invariant() {
-  for (const auto& [at, group] : groups_.all()) {
-    const auto declared = values_->find(group.id);
-    if (at.second > group.last || group.last > ledger_.newest()[at.first])
-      return "a group has numbers that were never given out";
-    if (declared && !*declared)
-      return "a group is not declared to the value store";
-  }
-  for (const auto& [root, pin] : groups_.pins())
-    if (pin.chunks > 0 && groups_.of_file(root, role::pinned).empty())
-      return "a pin has chunks, but no groups";
-  return values_->broken_invariant();
 }
 
 } // namespace troupe::chunks

@@ -5,11 +5,13 @@
 #pragma once
 
 #include "actors/chunks/custody/custody_store.hpp"
-#include "actors/chunks/store/address_filter.hpp"
-#include "actors/chunks/store/chunk_space.hpp"
+#include "actors/chunks/store/chunk_intake.hpp"
 #include "actors/chunks/store/feed_table.hpp"
+#include "actors/chunks/store/group_check.hpp"
 #include "actors/chunks/store/kept_files.hpp"
+#include "actors/chunks/store/own_claims.hpp"
 #include "actors/chunks/store/progress_table.hpp"
+#include "actors/chunks/store/site_versions.hpp"
 #include "actors/store/files/upload_table.hpp"
 #include "messages/coding/chunk_kinds.hpp"
 
@@ -20,6 +22,20 @@ struct chunk_batch {
   std::vector<store::value_store::value> chunks; ///< each has 8 bytes of span, then the content
   std::shared_ptr<const void> owner = nullptr;   ///< of their data
   bool is_bundle = false;                        ///< see group_traits
+  std::vector<digest> claims = {};               ///< only for put(): one for each chunk, or none
+};
+/// What an upload is for. Zeros stand for nothing.
+struct upload_purpose {
+  digest claim = no_claim; ///< of a peer's upload
+  digest repair_of = {};   ///< the file whose lost chunks the upload has
+  digest version_of = {};  ///< the own feed for which the file is put
+};
+/// What the actor `claims` has to know about the store.
+struct claim_work {
+  std::size_t untold = 0;     ///< endings of this node
+  std::uint64_t refusals = 0; ///< see chunk_space
+  bool is_crowded = false;
+  friend bool operator==(const claim_work&, const claim_work&) = default;
 };
 /// What the other actors have to know about the store.
 struct store_summary {
@@ -51,10 +67,10 @@ public:
   /// Opens the chunks in `values`, which has nothing else. `self`: the node's address in the overlay.
   /// `complete`: whether `values` was opened without lost or damaged data. If not, or if the store is new, it
   /// gets a new epoch from `random`. All addresses are added to `filter`; null: the store makes its own.
-  static store_result<std::shared_ptr<chunk_store>> open(std::shared_ptr<store::value_store> values,
-                                                         const digest& self, bool complete,
-                                                         std::uint64_t random,
-                                                         std::shared_ptr<address_filter> filter = nullptr);
+  /// `secrets` is that of own_claims.
+  static store_result<std::shared_ptr<chunk_store>>
+  open(std::shared_ptr<store::value_store> values, const digest& self, bool complete, std::uint64_t random,
+       std::shared_ptr<address_filter> filter = nullptr, const secret_source& secrets = nullptr);
 
   // ---- reading
   /// With their spans. Empty ones are not stored, or have changed on the disk. Then they can be put again.
@@ -67,23 +83,29 @@ public:
   /// All files that were put or pinned here, or only this one if it is among them.
   store_result<std::vector<kept_file>> kept_files(const std::optional<digest>& only);
   store_result<upload_summary> describe_upload(const digest& address) {
-    return groups_.describe_upload(address);
+    return groups_.describe_upload(address).map([&](upload_summary all) {
+      all.claim = all.chunks > 0 ? all.claim : claims_.find(address);
+      return all;
+    });
   }
   store_result<listed_chunks> list_upload(const digest& address, std::uint64_t first, std::size_t count) {
     return groups_.list_upload(address, first, count);
   }
   store_result<store::check_report> check_some(const store::check_report& so_far) {
-    return groups_.check_some(so_far);
+    return check_next_group(*values_, groups_, so_far);
   }
   store_summary summary() const;
   store_result<store_summary> describe() { return summary(); }
+  store_result<claim_work> describe_claims() {
+    return claim_work{claims_.untold(), space_.refusals(), space_.is_crowded()};
+  }
 
   // ---- chunks of peers
   /// Which of these chunks are not stored intact. Fails if there is no room for them. The others become a
-  /// part of the upload, if there is one.
-  store_result<std::vector<bool>> find_missing(const std::vector<digest>& addresses, const ticket& upload);
-  /// Leaves out chunks that are stored already. After an error, some of the others may be stored.
-  store_result<> put(const chunk_batch& batch);
+  /// part of the upload if there is one, and are otherwise listed under their claims (see chunk_intake).
+  store_result<std::vector<bool>> find_missing(const std::vector<digest>& addresses, const ticket& upload,
+                                               const std::vector<digest>& claims = {});
+  store_result<> put(const chunk_batch& batch) { return intake_.put(batch.chunks, batch.claims); }
   /// What has come of a stream of a peer whose store has this epoch. Nothing counts from before a loss.
   /// `counted_on`: as in set_counted_on(), for this stream.
   store_result<stream_progress> find_progress(const digest& stream, std::uint64_t epoch,
@@ -108,8 +130,9 @@ public:
   store_result<> begin_upload(const ticket& upload, store::writer by, std::uint64_t size = 0);
   store_result<> add_to_upload(const ticket& upload, const chunk_batch& batch);
   /// Makes the file durable. It stays until remove(). Its chunks get new numbers, even if they were here. If
-  /// `file` has only zeros, they are held for others, as those of a peer's upload must be.
-  store_result<> finish_upload(const ticket& upload, const digest& file);
+  /// `file` has only zeros, they are held for others, as those of a peer's upload must be. Returns the claim.
+  store_result<digest> finish_upload(const ticket& upload, const digest& file,
+                                     const upload_purpose& purpose = {});
   /// The chunks that were put with this file count as chunks of others from now on.
   store_result<> release(const digest& file) { return groups_.release(file); }
   /// A full node has taken the file. Nobody confirms the bins of a light node, so only this tells its list.
@@ -118,8 +141,9 @@ public:
     return {};
   }
   /// Unpins the file, and deletes its chunks, except for those that the node has to hold for others, or that
-  /// other files need. Returns whether the file was put or pinned here.
-  store_result<bool> remove(const digest& file);
+  /// other files need. Returns whether the file was put or pinned here. Without `ends_claims`, the
+  /// copies on other nodes stay for good.
+  store_result<bool> remove(const digest& file, bool ends_claims = true);
 
   // ---- pins
   /// Lists a file as pinned, which survives a restart, unless it is listed already. Returns how many of its
@@ -145,6 +169,9 @@ public:
   // These parts take their own orders.
   explicit operator feed_table&() { return feeds_; }
   explicit operator pinned_feeds&() { return feed_pins_; }
+  explicit operator group_table&() { return groups_; }
+  explicit operator own_claims&() { return claims_; }
+  explicit operator site_versions&() { return versions_; }
   explicit operator custody::custody_store&() { return custody_; }
 
   // ---- upkeep
@@ -158,7 +185,7 @@ public:
   store_result<> sync_all() { return ledger_.sync(store::sync_scope::all); }
   void settle();
   store_result<bool> tidy(std::uint64_t wall_ms);
-  std::string broken_invariant();
+  std::string broken_invariant() { return broken_invariant_of(*values_, groups_, ledger_.newest()); }
 
 private:
   using role = group_table::role;
@@ -167,20 +194,19 @@ private:
     store::writer by;
     std::vector<std::pair<digest, std::size_t>> groups = {}; ///< their ids, and how many chunks they have
     std::uint64_t bytes = 0;                                 ///< that it has added to the store
-    bool is_relied_on = false; ///< a peer may have heard that one of its chunks is here
     group_traits traits = {};
   };
 
   chunk_store(std::shared_ptr<store::value_store> values, const digest& self,
-              std::shared_ptr<address_filter> filter)
-    : values_(std::move(values)), filter_(std::move(filter)), self_(self) {}
+              std::shared_ptr<address_filter> filter, const secret_source& secrets);
 
   store_result<> load(std::uint64_t random);
-  store_result<> add(const chunk_batch& batch, role use, const digest& file, open_upload* upload,
-                     std::uint64_t update = 0);
+  store_result<> add(const chunk_batch& batch, group_table::group as, open_upload* upload = nullptr);
   store_result<> add_pinned(const feed_update& update);
-  void rely_on(const digest& address);
-  store_result<> publish(open_upload& upload, const digest& file);
+  store_result<> add_held(std::vector<store::value_store::value> chunks, const digest& claim);
+  store_result<> drop_pin(const digest& root);
+  bool is_in_use(const digest& feed, const digest& file);
+  store_result<> publish(open_upload& upload, const digest& file, const digest& claim);
   store_result<> make_room_for(std::vector<digest> groups, store::writer by, const open_upload* finishing);
   store_result<bool> give_up_pin(const digest& root, store::store_errc why);
 
@@ -190,14 +216,21 @@ private:
   bin_ledger ledger_{*values_};
   group_table groups_{*values_};
   chunk_space space_{*values_, groups_, ledger_};
-  pinned_feeds feed_pins_{
-    *values_, groups_, {std::bind_front(&chunk_store::add_pinned, this), [this] { return sync(); }}};
+  chunk_intake intake_;
+  own_claims claims_;
+  site_versions versions_{
+    *values_,
+    {std::bind_front(&chunk_store::is_in_use, this), [this](const digest& file) { return remove(file); },
+     std::bind_front(&own_claims::end, &claims_), std::bind_front(&own_claims::reclaim, &claims_)}};
+  pinned_feeds feed_pins_{*values_,
+                          groups_,
+                          {std::bind_front(&chunk_store::add_pinned, this), [this] { return sync(); },
+                           std::bind_front(&chunk_store::drop_pin, this)}};
   feed_table feeds_{*values_, groups_, feed_pins_};
   progress_table progress_{*values_};
   custody::custody_store custody_{*values_, ledger_};
   store::upload_table<open_upload> uploads_;
-  std::optional<address_filter> unfinished_; // the chunks of open uploads
-  std::uint64_t damage_told_ = 0;            // value_store::forgotten() when a loss was noted for it
+  std::uint64_t damage_told_ = 0; // value_store::forgotten() when a loss was noted for it
 };
 
 /// What this node has stored.

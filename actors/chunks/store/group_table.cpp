@@ -56,6 +56,8 @@ void group_table::load(const std::vector<store::value_store::collection_entry>& 
       found.traits = {fields.u8() != 0, fields.u8() != 0};
       found.update = fields.u64();
     }
+    if (!fields.done())
+      std::ranges::copy(fields.raw(sizeof(digest)), found.claim.begin());
     remember(at, found);
     ++counts[at.first];
     if (found.use == role::pinned && found.update == 0)
@@ -73,6 +75,11 @@ void group_table::load(const std::vector<store::value_store::collection_entry>& 
 
 void group_table::remember(const place& at, const group& which) {
   groups_.emplace(at, which);
+  addresses_ += which.last - at.second + 1;
+  if (!claims_.contains(which.claim))
+    claims_.emplace(which.claim, claimed_groups{.places = {}, .has_ended = has_ended(which.claim)})
+      .first->second.editions.fill(++editions_);
+  claims_.at(which.claim).places.insert(at);
   if (which.update > 0)
     feeds_[which.file][which.update] = at;
   else if (which.use == role::own || which.use == role::pinned)
@@ -81,9 +88,16 @@ void group_table::remember(const place& at, const group& which) {
 
 void group_table::forget(const place& at) {
   const auto gone = groups_.extract(at);
-  if (gone && gone.mapped().update > 0)
+  if (!gone)
+    return;
+  addresses_ -= gone.mapped().last - at.second + 1;
+  auto& claimed = claims_.at(gone.mapped().claim);
+  claimed.editions.at(at.first) = ++editions_;
+  if (claimed.places.erase(at); claimed.places.empty())
+    claims_.erase(gone.mapped().claim);
+  if (gone.mapped().update > 0)
     feeds_[gone.mapped().file].erase(gone.mapped().update);
-  const auto file = gone ? files_.find(gone.mapped().file) : files_.end();
+  const auto file = files_.find(gone.mapped().file);
   if (file != files_.end() && file->second.erase(at) > 0 && file->second.empty())
     files_.erase(file);
 }
@@ -91,8 +105,10 @@ void group_table::forget(const place& at) {
 store_result<> group_table::save(const place& at, group changed) {
   packer fields;
   fields.raw(changed.file).u64(changed.last).u64(at.second).u8(static_cast<std::uint8_t>(changed.use));
-  if (!changed.traits.is_plain())
+  if (!changed.traits.is_plain() || changed.claim != no_claim)
     fields.u8(changed.traits.is_bundle).u8(changed.traits.has_other_kinds).u64(changed.update);
+  if (changed.claim != no_claim)
+    fields.raw(changed.claim);
   return values_.declare({changed.id, 0, fields.take()}).map([&] {
     changed.age = changed.age > 0 ? changed.age : ++added_;
     forget(at);
@@ -104,6 +120,14 @@ store_result<> group_table::change_use(const place& at, role use) {
   auto changed = groups_.at(at);
   changed.use = use;
   return save(at, changed);
+}
+
+store_result<> group_table::renumber(const place& at, std::uint64_t first, const digest& claim) {
+  auto changed = groups_.at(at);
+  changed.last += first - at.second;
+  changed.claim = claim;
+  changed.is_given = false;
+  return save({at.first, first}, changed).map([&] { forget(at); });
 }
 
 store_result<> group_table::remove(const place& at) {
@@ -127,19 +151,29 @@ store_result<std::vector<digest>> group_table::chunks_of(const place& at) {
 store_result<listed_chunks> group_table::list(std::size_t bin, std::uint64_t first, std::uint64_t last,
                                               std::size_t count) {
   listed_chunks found{{}, first, std::max(last, first - 1)};
-  std::set<digest> seen; // a chunk can have several numbers
+  std::set<std::pair<digest, digest>> seen; // a chunk can have several numbers, also under one claim
+  std::size_t runs = 0;                     // of chunks with one claim
   auto at = groups_.upper_bound({bin, first});
   if (at != groups_.begin() && std::prev(at)->first.first == bin && std::prev(at)->second.last >= first)
     --at;
   for (const auto end = groups_.upper_bound({bin, last}); first <= last && at != end; ++at) {
+    const auto& claim = at->second.claim;
+    if (claims_.at(claim).has_ended)
+      continue;
+    if ((found.claims.empty() || found.claims.back() != claim) && ++runs > claim_runs_max &&
+        !found.claims.empty())
+      return listed_chunks{std::move(found.addresses), first, at->first.second - 1, 0,
+                           std::move(found.claims)};
     const auto chunks = chunks_of(at->first);
     if (!chunks)
       return unexpected(chunks.error());
     for (auto number = at->first.second; const auto& address : *chunks) {
-      if (number >= first && number <= last && seen.insert(address).second)
+      if (number >= first && number <= last && seen.emplace(address, claim).second) {
         found.addresses.push_back(address);
+        found.claims.push_back(claim);
+      }
       if (found.addresses.size() == count)
-        return listed_chunks{std::move(found.addresses), first, number};
+        return listed_chunks{std::move(found.addresses), first, number, 0, std::move(found.claims)};
       ++number;
     }
   }
@@ -158,7 +192,9 @@ std::uint64_t group_table::count_above(const bin_numbers& copied,
                                        const std::optional<digest>& only_of) const {
   std::uint64_t count = 0;
   const auto add = [&](const place& at, const group& which) {
-    if (const auto confirmed = copied[at.first]; which.last > confirmed && !which.is_given)
+    if (claims_.at(which.claim).has_ended) // No peer is offered the group.
+      count += only_of ? which.last - at.second + 1 : 0;
+    else if (const auto confirmed = copied[at.first]; which.last > confirmed && !which.is_given)
       count += which.last - std::max(confirmed, at.second - 1);
   };
   for (const auto& at : unlisted_)
@@ -245,6 +281,7 @@ store_result<upload_summary> group_table::describe_upload(const digest& address)
     summary.last[at.first] = std::max(summary.last[at.first], which.last);
     summary.chunks += which.last - at.second + 1;
     summary.traits.add(which.traits);
+    summary.claim = which.claim;
     if (!values_.has_losses())
       continue;
     const auto list = values_.part(which.id, 0);
@@ -291,61 +328,31 @@ void group_table::note_given(const digest& file) {
     groups_.at(at).is_given = true;
 }
 
-store_result<store::check_report> group_table::check_some(store::check_report report) {
-  const auto at = groups_.lower_bound({report.next.first[0], report.next.second});
-  report.total = values_.size() + report.damaged;
-  report.is_complete = at == groups_.end();
-  if (report.is_complete)
-    return count_losses(report).map([&] { return std::move(report); });
-  const auto list = chunks_of(at->first);
-  if (!list)
-    return unexpected(list.error());
-  report.next = {{static_cast<std::uint8_t>(at->first.first)}, at->first.second + 1};
-  for (const auto& address : *list) {
-    const auto chunk = values_.read_all({&address, 1}, chunk_data_max);
-    if (!chunk && chunk.error() != store::store_errc::record_damaged)
-      return unexpected(chunk.error());
-    ++report.checked;
-    if (chunk && checked_address(*chunk) == address)
-      continue;
-    const auto known = values_.forgotten(); // a chunk that is in several groups counts once
-    if (const auto done = values_.forget(address); !done)
-      return unexpected(done.error());
-    report.damaged += values_.forgotten() - known;
-  }
-  report.checked = std::min(report.checked, report.total);
-  return report;
+bool group_table::has_ended(const digest& claim) {
+  if (const auto known = claims_.find(claim); known != claims_.end())
+    return known->second.has_ended;
+  return claim == cache_claim || (claim != no_claim && values_.has(claim).value_or(false));
 }
 
-/// A list that is lost counts as one chunk, as nobody knows which of its chunks are still there.
-store_result<> group_table::count_losses(store::check_report& report) {
-  const auto unreadable = values_.count_damaged_stretches();
-  if (!unreadable)
-    return unexpected(unreadable.error());
-  report.unreadable = *unreadable;
-  std::set<digest> missing, for_others, files;
-  for (auto at = groups_.begin(); values_.has_losses() && at != groups_.end(); ++at) {
-    const auto& which = at->second;
-    auto lacking = chunks_of(at->first);
-    if (!lacking)
-      return unexpected(lacking.error());
-    if (lacking->empty())
-      lacking->push_back(which.id);
-    std::erase_if(*lacking, [this](const digest& address) { return values_.has(address).value_or(false); });
-    (which.use == role::held ? for_others : missing).insert(lacking->begin(), lacking->end());
-    if (!lacking->empty() && which.use != role::held)
-      files.insert(which.file);
-  }
-  // A pin that has lost a whole group, or was interrupted, has no list of what it lacks.
-  for (const auto& [root, state] : pins_)
-    if ((state.was_complete || state.upload.expired()) && state.chunks != all_chunks &&
-        files.insert(root).second)
-      missing.insert(root);
-  std::erase_if(for_others, [&](const digest& address) { return missing.contains(address); });
-  report.missing = missing.size();
-  report.missing_for_others = for_others.size();
-  report.incomplete = {files.begin(), files.end()};
-  return check_pins(values_.has_losses());
+void group_table::note_stored(const store::value_store::value& chunk) {
+  if (const auto known = chunk.data.size() == ending_size ? claims_.find(chunk.key) : claims_.end();
+      known != claims_.end())
+    known->second.has_ended = true;
+}
+
+bool group_table::has_unclaimed(const digest& file) const {
+  return files_.contains(file) && std::ranges::any_of(files_.at(file), [this](const place& at) {
+           return groups_.at(at).claim == no_claim;
+         });
+}
+
+store_result<std::vector<digest>> group_table::live_claims(const digest& after, std::size_t count) {
+  const auto is_held = [this](const place& at) { return groups_.at(at).use == role::held; };
+  std::vector<digest> live;
+  for (auto at = claims_.upper_bound(after); at != claims_.end() && live.size() < count; ++at)
+    if (!at->second.has_ended && std::ranges::any_of(at->second.places, is_held))
+      live.push_back(at->first);
+  return live;
 }
 
 store_result<> group_table::save_pin(const digest& root, std::uint64_t chunks,

@@ -7,6 +7,7 @@
 
 #include "actors/store/files/check_report.hpp"
 #include "actors/store/segments/value_store.hpp"
+#include "messages/coding/upload_claim.hpp"
 
 #include <array>
 #include <deque>
@@ -35,7 +36,9 @@ enum collection_kind : std::uint8_t {
   horizon_kind,
   feed_kind,
   feed_pin_kind,
-  unconfirmed_kind
+  unconfirmed_kind,
+  own_claim_kind,
+  version_kind
 };
 
 /// Makes the id of the collection of this kind that belongs to a feed.
@@ -46,9 +49,10 @@ inline digest id_about(const digest& feed, collection_kind kind) {
 }
 
 struct listed_chunks {
-  std::vector<digest> addresses; ///< by number, ascending
-  std::uint64_t first, last;     ///< all chunks with these numbers are listed, or are gone
-  std::uint64_t newest = 0;      ///< of the bin
+  std::vector<digest> addresses;   ///< by number, ascending
+  std::uint64_t first, last;       ///< all chunks with these numbers are listed, or are gone
+  std::uint64_t newest = 0;        ///< of the bin
+  std::vector<digest> claims = {}; ///< one for each chunk of a bin
 };
 
 /// What peers need to get the chunks of a group.
@@ -70,6 +74,7 @@ struct upload_summary {
   bin_numbers last = {}; ///< their highest number in each bin
   std::uint64_t chunks = 0;
   group_traits traits = {};
+  digest claim = no_claim;
   friend bool operator==(const upload_summary&, const upload_summary&) = default;
 };
 
@@ -94,6 +99,12 @@ public:
     std::uint64_t update =
       0; ///< not 0: its chunk is this update of the own or pinned feed `file`, and stays pinned
     bool is_given = false; ///< A light node has given it to a full one. This is not saved.
+    digest claim = no_claim;
+  };
+  struct claimed_groups {
+    std::set<place> places;
+    bin_numbers editions{}; ///< That of a bin changes whenever a group in it is changed or removed.
+    bool has_ended = false;
   };
 
   static constexpr auto all_chunks = ~std::uint64_t{0};
@@ -113,6 +124,9 @@ public:
   /// Adds a group whose collection has its chunks, or changes one.
   store_result<> save(const place& at, group changed);
   store_result<> change_use(const place& at, role use);
+  /// Gives a group another claim, and new numbers from `first` on, so that peers are offered its chunks
+  /// again.
+  store_result<> renumber(const place& at, std::uint64_t first, const digest& claim);
   store_result<> remove(const place& at);
 
   /// Empty if the list of the group is damaged.
@@ -122,11 +136,16 @@ public:
   bool is_unlisted(const place& at) const {
     return unlisted_.contains(at) && groups_.at(at).use == role::own;
   }
-  /// Lists at most `count` chunks of a bin whose numbers are from `first` to `last`.
+  /// Lists at most `count` chunks of a bin whose numbers are from `first` to `last`, without those whose
+  /// claim has ended.
   store_result<listed_chunks> list(std::size_t bin, std::uint64_t first, std::uint64_t last,
                                    std::size_t count);
   /// The groups of a file that have this role.
   std::vector<place> of_file(const digest& file, role use) const;
+  /// Whether the file was put here, or pinned other than for a feed.
+  bool is_wanted_here(const digest& file) const {
+    return !of_file(file, role::own).empty() || (pins_.contains(file) && !pins_.at(file).is_for_feeds);
+  }
   bool is_bundle(const digest& file) const;
   const std::map<place, group>& all() const { return groups_; }
   const std::map<digest, std::set<place>>& by_file() const { return files_; }
@@ -147,9 +166,21 @@ public:
   store_result<> release_updates(const digest& feed);
   /// The ids of the own and pinned feeds, each with the number of its latest update.
   std::vector<std::pair<digest, std::uint64_t>> kept_feeds() const;
-  /// Reads the chunks of the next group, and forgets those that are damaged. After the last group, it counts
-  /// all that is missing.
-  store_result<store::check_report> check_some(store::check_report report);
+
+  const std::map<digest, claimed_groups>& by_claim() const { return claims_; }
+  bool has_ended(const digest& claim);
+  /// Call it with each chunk that was stored, as that may end a claim.
+  void note_stored(const store::value_store::value& chunk);
+  /// Whether the group is only held for a claim that has ended.
+  bool is_unwanted(const group& which) const {
+    return which.use == role::held && claims_.at(which.claim).has_ended;
+  }
+  /// Whether a group that was put or pinned with the file has no claim.
+  bool has_unclaimed(const digest& file) const;
+  /// Up to `count` claims of held groups that have not ended, in ascending order from behind `after`.
+  store_result<std::vector<digest>> live_claims(const digest& after, std::size_t count);
+  /// How many addresses all groups have together.
+  std::uint64_t listed() const { return addresses_; }
 
   const std::map<digest, pin>& pins() const { return pins_; }
   /// Without `is_for_feeds`, the pin keeps its mark.
@@ -167,12 +198,14 @@ public:
 private:
   void remember(const place& at, const group& which);
   void forget(const place& at);
-  store_result<> count_losses(store::check_report& report);
   std::vector<place> of_upload(const digest& address);
 
   store::value_store& values_;
   std::map<place, group> groups_;
   std::map<digest, std::set<place>> files_;
+  std::map<digest, claimed_groups> claims_;
+  std::uint64_t editions_ = 0;
+  std::uint64_t addresses_ = 0;
   std::map<digest, pin> pins_;
   std::set<place> unlisted_;
   std::map<digest, std::map<std::uint64_t, place>> feeds_;

@@ -8,16 +8,12 @@
 #include <algorithm>
 
 namespace troupe::chunks {
-namespace {
 
-/// With a path behind the address, the whole folder is needed, as readers go through its listings.
 digest overlay_file_in(const feed_update& update) {
   const auto path = folders::path_in_update(update.content).value_or("");
   const auto root = folders::file_address::parse(path.substr(0, path.find('/')));
   return root && root->store == folders::store_kind::overlay ? root->hash : digest{};
 }
-
-} // namespace
 
 void pinned_feeds::load(const std::vector<store::value_store::collection_entry>& collections) {
   for (const auto& [id, expires, content] : collections) {
@@ -121,14 +117,15 @@ store_result<std::vector<std::uint64_t>> pinned_feeds::lacking(const digest& fee
   return numbers;
 }
 
+bool pinned_feeds::needs(const digest& file) const {
+  return std::ranges::any_of(
+    feeds_, [&](const auto& each) { return each.second.content == file || each.second.complete == file; });
+}
+
 store_result<> pinned_feeds::unpin_file(const digest& file) {
-  const auto needs_it = [&](const auto& each) {
-    return each.second.content == file || each.second.complete == file;
-  };
   const auto known = groups_.pins().find(file);
-  return known != groups_.pins().end() && std::ranges::any_of(feeds_, needs_it)
-           ? groups_.save_pin(file, known->second.chunks, true)
-           : groups_.unpin(file);
+  return known != groups_.pins().end() && needs(file) ? groups_.save_pin(file, known->second.chunks, true)
+                                                      : store_.unpin(file);
 }
 
 store_result<> pinned_feeds::sweep() {
@@ -148,7 +145,7 @@ store_result<> pinned_feeds::sweep() {
     if (file.is_for_feeds && !needed.contains(root))
       unneeded.push_back(root);
   for (const auto& root : unneeded)
-    if (const auto done = groups_.unpin(root); !done)
+    if (const auto done = store_.unpin(root); !done)
       return done;
   return {};
 }

@@ -22,6 +22,10 @@ struct pinned_feed {
   friend bool operator==(const pinned_feed&, const pinned_feed&) = default;
 };
 
+/// The file of the overlay that the update leads to, or zeros. With a path behind the address, that is the
+/// whole folder, as readers go through its listings.
+digest overlay_file_in(const feed_update& update);
+
 class pinned_feeds {
 public:
   static constexpr std::size_t feeds_max = 128;
@@ -31,6 +35,7 @@ public:
   struct whole_store {
     std::function<store_result<>(const feed_update&)> add_pinned;
     std::function<store_result<>()> sync;
+    std::function<store_result<>(const digest& file)> unpin;
   };
 
   pinned_feeds(store::value_store& values, group_table& groups, whole_store store)
@@ -38,6 +43,7 @@ public:
 
   void load(const std::vector<store::value_store::collection_entry>& collections);
   bool is_foreign(const digest& feed) const { return feeds_.contains(feed) && !feeds_.at(feed).is_own; }
+  bool needs(const digest& file) const;
   /// Ends the user's pin on a file. If a pinned feed needs the file, the pin passes to that feed.
   store_result<> unpin_file(const digest& file);
 

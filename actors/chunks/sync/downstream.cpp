@@ -105,6 +105,7 @@ void downstream::handle(const from_peer<wire::StreamInvite>& invite, time_point 
   stop(invite.peer, from, invited); // the peer does not know its subscriptions any more
   invited.epoch = invite.message->epoch();
   invited.last = invite.message->last();
+  invited.claim = claim_in(*invite.message);
   if (file_of(name) && !invited.upload)
     invited.upload = store::make_upload_ticket();
   start_syncers(invite.peer, from);
@@ -140,7 +141,8 @@ downstream::plan downstream::handle(const starting& syncer, time_point) {
                           .last = one.last,
                           .first_id = one.first_id,
                           .live = bin.has_value(),
-                          .keeps = !bin};
+                          .keeps = !bin,
+                          .claim = one.claim};
   if (bin)
     options.fits = [from = one.from, bin](const digest& chunk) {
       return std::min(overlay::proximity(from, chunk), bin_count - 1) == bin;

@@ -43,8 +43,13 @@ struct server_state {
         stream_server::not_collected{order.id, bin ? quit_reason::complete : quit_reason::unknown_stream});
     store::ask<&chunk_store::list>(
       service->store, {*bin, order.first, order.last, batch_max}, self, [this, id = order.id](auto found) {
-        found ? core->feed(stream_server::collected{id, found->first, found->last, found->newest,
-                                                    std::move(found->addresses)})
+        found ? core->feed(stream_server::collected{id,
+                                                    found->first,
+                                                    found->last,
+                                                    found->newest,
+                                                    std::move(found->addresses),
+                                                    {},
+                                                    std::move(found->claims)})
               : core->feed(stream_server::not_collected{id, quit_reason::failed});
       });
   }

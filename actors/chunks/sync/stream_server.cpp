@@ -86,7 +86,7 @@ void stream_server::handle(const collected& what, time_point now) {
     return look_again(now);
   }
   one.offered = what;
-  write(offered_frame(one.id, what.first, what.last, what.newest, what.hashes, what.proof));
+  write(offered_frame(one.id, what.first, what.last, what.newest, what.hashes, what.proof, what.claims));
 }
 
 void stream_server::handle(const not_collected& what, time_point) {

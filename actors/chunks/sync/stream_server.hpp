@@ -45,6 +45,7 @@ public:
     std::uint64_t newest;
     std::vector<digest> hashes;
     bytes proof = {};
+    std::vector<digest> claims = {}; ///< only of a bin: one for each hash
   };
   struct not_collected {
     std::uint32_t id;

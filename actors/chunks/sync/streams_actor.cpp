@@ -149,9 +149,10 @@ struct streams_state {
 
   void operator()(const handover::invite& order) {
     const auto& file = files.at(order.id);
-    (*this)(outlet{order.to, file.upload.traits.is_plain()
-                               ? invite_frame(stream_of_file(order.file), 0, last_in_stream(file.size))
-                               : invite_frame(stream_of_upload(order.file), 0, file.upload.chunks + 1)});
+    const bool is_plain = file.upload.traits.is_plain();
+    const auto stream = is_plain ? stream_of_file(order.file) : stream_of_upload(order.file);
+    const auto last = is_plain ? last_in_stream(file.size) : file.upload.chunks + 1;
+    (*this)(outlet{order.to, invite_frame(stream, 0, last, file.upload.claim)});
   }
   void operator()(const handover::over& order) {
     const auto file = files.extract(order.id).mapped();

@@ -165,13 +165,14 @@ void syncer::go_on(subscription& on, time_point now) {
   }
   if (on.next) {
     const interval range{on.next->first(), on.next->last()};
+    auto claims = claims_in(*on.next);
     on.unchecked = hashes_in(*std::exchange(on.next, {}));
     if (on.unchecked.empty()) {
       add_done(range);
       return answer(on, range.last, {}, now);
     }
     on.batch = range;
-    effects_.push(check{on.id, on.unchecked});
+    effects_.push(check{on.id, on.unchecked, std::move(claims)});
   } else if (!on.asked) {
     on.is_active = false;
     if (is_unsaved_)

@@ -49,6 +49,7 @@ public:
     /// Whether a chunk can be in the stream. Null: all can.
     std::function<bool(const digest&)> fits = nullptr;
     bool keeps = false; ///< the peer relies on the answer to its last offer: see `keep`
+    digest claim = {};  ///< of a file
   };
 
   // ---- inputs
@@ -82,6 +83,7 @@ public:
   struct check {
     std::uint32_t id;
     std::vector<digest> hashes;
+    std::vector<digest> claims = {}; ///< one for each hash
   };
   /// The batch is complete, or given up.
   struct release {

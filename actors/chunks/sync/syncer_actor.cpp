@@ -31,7 +31,14 @@ digest progress_key(const peer_id& peer, const stream_name& stream) {
 /// Chunks of a subscription that wait for more, so that they are stored together.
 struct checked_chunks {
   std::vector<store::value_store::value> chunks;
+  std::vector<digest> claims; ///< one for each chunk
+  std::size_t delivered = 0;  ///< A chunk with several claims counts once here.
   std::vector<deliveries_came> buffers;
+};
+/// The claims under which the chunks of a subscription's batch were offered.
+struct offered_claims {
+  std::vector<digest> in_order;
+  std::multimap<digest, digest> by_chunk; ///< only of the missing chunks
 };
 using checked_addresses = std::vector<std::optional<digest>>;
 
@@ -48,6 +55,7 @@ struct syncer_state {
   bool has_quit = false;
   std::optional<ordered_work> inbox;               ///< what the peer has sent, while its chunks are hashed
   std::map<std::uint32_t, checked_chunks> unsaved; ///< by subscription
+  std::map<std::uint32_t, offered_claims> offers;  ///< likewise
   std::optional<shell<syncer, syncer_inside, std::reference_wrapper<syncer_state>>>
     core; ///< once the progress is known
   static inline const char* name = "syncer";
@@ -88,7 +96,8 @@ struct syncer_state {
 
   void operator()(syncer::send order) const { tell(std::move(order)); }
   void operator()(const syncer::release& order) const { tell(order); }
-  void operator()(syncer::check order) const {
+  void operator()(syncer::check order) {
+    offers[order.id] = {std::exchange(order.claims, {}), {}};
     service->counters.offered += order.hashes.size();
     if (service->counters.fetching > 0)
       post(service->retrieval, retrieval::offered{plan.peer, order.hashes});
@@ -109,7 +118,7 @@ struct syncer_state {
   }
   void operator()(const syncer::keep& order) {
     // The file of a peer must not pass for one of this node's user, which never gives way.
-    ask_store<&chunk_store::finish_upload>({plan.upload, digest{}},
+    ask_store<&chunk_store::finish_upload>({plan.upload, digest{}, {plan.options.claim}},
                                            [this, order](auto) { feed(syncer::stored{order.id, 1}); });
   }
 
@@ -152,8 +161,14 @@ struct syncer_state {
       address ? by_id[delivery.id()].push_back({*address, chunk}) : feed(syncer::stored{delivery.id(), 1});
     }
     for (const auto& [id, chunks] : by_id) {
-      std::ranges::copy(chunks, std::back_inserter(unsaved[id].chunks));
-      unsaved[id].buffers.push_back(came);
+      auto& waiting = unsaved[id];
+      for (const auto& chunk : chunks)
+        for (auto [at, end] = offers[id].by_chunk.equal_range(chunk.key); at != end; ++at) {
+          waiting.chunks.push_back(chunk);
+          waiting.claims.push_back(at->second);
+        }
+      waiting.delivered += chunks.size();
+      waiting.buffers.push_back(came);
     }
   }
   /// Stores the chunks right from the buffers that they came in.
@@ -165,7 +180,7 @@ struct syncer_state {
       return;
     for (auto& [id, checked] : std::exchange(unsaved, {})) {
       const auto kept = std::make_shared<checked_chunks>(std::move(checked));
-      save({id, kept->chunks.size()}, {kept->chunks, kept});
+      save({id, kept->delivered}, {kept->chunks, kept, false, kept->claims});
     }
   }
 
@@ -201,9 +216,15 @@ void syncer_state::find_missing(std::uint32_t id, const std::vector<digest>& has
   auto last = hashes.begin();
   for (std::size_t stored = 0; last != hashes.end() && stored < sync_order_chunks; ++last)
     stored += service->filter->may_have(*last) ? 1U : 0U;
+  const std::vector some(hashes.begin(), last);
+  const auto claims = std::span{offers.at(id).in_order}.subspan(known.size(), some.size());
   ask_store<&chunk_store::find_missing>(
-    {{hashes.begin(), last}, plan.upload},
-    [this, id, known, rest = std::vector(last, hashes.end())](auto missing) {
+    {some, plan.upload, {claims.begin(), claims.end()}},
+    [this, id, known, some, rest = std::vector(last, hashes.end())](auto missing) {
+      auto& [in_order, by_chunk] = offers.at(id);
+      for (std::size_t i = 0; i < some.size(); ++i)
+        if ((*missing)[i])
+          by_chunk.emplace(some[i], in_order.at(known.size() + i));
       missing->insert(missing->begin(), known.begin(), known.end());
       rest.empty() ? feed(syncer::checked{id, *std::move(missing)}) : find_missing(id, rest, *missing);
     });

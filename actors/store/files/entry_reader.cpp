@@ -61,16 +61,33 @@ void sniff_folder(const file_source& from, const digest& file, std::uint64_t siz
   });
 }
 
-void read_listing(const file_source& from, const entry& folder,
-                  const std::function<void(expected<std::vector<entry>, folder_problem>)>& done) {
-  const auto reader = std::make_shared<entry_reader>(from, folder, 0);
-  reader->fill(listing_size_max, [reader, store = from.store, done] {
-    done(reader->result()->and_then([&](const std::string& text) {
-      return parse_listing(text, store).map_error([](const auto& why) {
-        return folder_problem{422, why.text};
-      });
-    }));
+static void read_more_entries(const file_source& from, const entry& folder, std::size_t count,
+                              const std::shared_ptr<listing_part>& all,
+                              const std::function<void(expected<listing_part, folder_problem>)>& done) {
+  constexpr std::size_t usual_line = 96; // bytes
+  constexpr std::size_t lines_at_once = 20'000;
+  const auto needed = (std::min(count, lines_at_once) * usual_line) + (2 * listing_line_max);
+  const auto reader = std::make_shared<entry_reader>(from, folder, all->next, needed);
+  reader->fill(needed, [=] {
+    if (!*reader->result())
+      return done(unexpected(reader->result()->error()));
+    auto part = parse_part(**reader->result(), all->next, folder.size, from.store, count);
+    if (part && !all->entries.empty() && !part->entries.empty() &&
+        all->entries.back().name >= part->entries.front().name)
+      part = misplaced(part->entries.front().name);
+    if (!part)
+      return done(unexpected(folder_problem{422, part.error().text}));
+    all->next = part->next;
+    std::ranges::move(part->entries, std::back_inserter(all->entries));
+    const auto left = count - part->entries.size();
+    left == 0 || all->next == folder.size ? done(std::move(*all))
+                                          : read_more_entries(from, folder, left, all, done);
   });
+}
+
+void read_listing(const file_source& from, const entry& folder, std::uint64_t first, std::size_t count,
+                  const std::function<void(expected<listing_part, folder_problem>)>& done) {
+  read_more_entries(from, folder, count, std::make_shared<listing_part>(listing_part{{}, first}), done);
 }
 
 } // namespace troupe::folders

@@ -49,7 +49,8 @@ private:
 /// Looks whether a file of this size begins like a listing.
 void sniff_folder(const file_source& from, const digest& file, std::uint64_t size,
                   const std::function<void(expected<bool, folder_problem>)>& done);
-void read_listing(const file_source& from, const entry& folder,
-                  const std::function<void(expected<std::vector<entry>, folder_problem>)>& done);
+/// Reads up to `count` entries, from the byte `first` of the listing on.
+void read_listing(const file_source& from, const entry& folder, std::uint64_t first, std::size_t count,
+                  const std::function<void(expected<listing_part, folder_problem>)>& done);
 
 } // namespace troupe::folders

@@ -31,16 +31,21 @@ public:
     bool progress(const std::string& json) const { return write(json + "\n", false); }
     /// It expires when the client has left.
     std::weak_ptr<const void> client() const { return job_; }
-    /// Makes a callback for the outcome. The result is the JSON that `to_json` makes of the value.
+    /// Makes a callback for the outcome. The result is the JSON that `to_json` makes of the value. A line
+    /// before the error says if a store has no room.
     auto outcome(auto to_json) const {
       return [self = *this, to_json](const auto& result) {
         self.write(result ? "{\"result\":" + std::string{to_json(*result)} + "}\n"
-                          : http_error(0, result.error().text).body,
+                          : hint_for(result.error()) + http_error(0, result.error().text).body,
                    true);
       };
     }
 
   private:
+    static const char* hint_for(const explained&) { return ""; }
+    static const char* hint_for(const auto& problem) {
+      return problem.status == 507 ? "{\"full\":true}\n" : "";
+    }
     bool write(std::string line, bool is_last) const {
       const auto reader = job_.lock();
       return reader && reader->write(std::move(line), is_last);

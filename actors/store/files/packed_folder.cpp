@@ -21,30 +21,29 @@ public:
     entry visited = {};
   };
 
-  folder_walk(file_source from, entry folder) : from_(std::move(from)), entering_(std::move(folder)) {}
+  folder_walk(file_source from, entry folder) : from_(std::move(from)), open_{{std::move(folder)}} {}
 
-  bool is_over() const { return !entering_ && open_.empty(); }
+  bool is_over() const { return open_.empty(); }
   /// `wake` is called when it is worth asking again after `wait`.
   expected<step, explained> next(const std::function<void()>& wake) {
-    if (entering_) {
-      if (!listing_)
-        listing_ = listing_of(*entering_, wake);
-      if (listing_->result() == nullptr)
-        return step{step::kind::wait};
-      entering_.reset();
-      if (const auto entered = enter(*std::exchange(listing_, nullptr)->result()); !entered)
-        return unexpected(entered.error());
-    }
     auto& folder = open_.back();
-    if (folder.next == folder.entries.size()) {
-      open_.pop_back();
-      return step{step::kind::leave_folder};
+    while (folder.next == folder.entries.size()) {
+      if (folder.read_to >= folder.listing.size && folder.read_to > 0) {
+        open_.pop_back();
+        return step{step::kind::leave_folder};
+      }
+      if (!reading_)
+        reading_ = listing_of(folder.listing, folder.read_to, wake);
+      if (reading_->result() == nullptr)
+        return step{step::kind::wait};
+      if (const auto taken = take(folder, *std::exchange(reading_, nullptr)->result()); !taken)
+        return unexpected(taken.error());
     }
     read_ahead(folder, wake);
-    const auto& visited = folder.entries[folder.next++];
+    const auto visited = folder.entries[folder.next++];
     if (visited.is_folder()) {
-      entering_ = visited;
       --folder.folders_ahead;
+      open_.push_back({visited});
     }
     return step{step::kind::visit, visited};
   }
@@ -52,7 +51,8 @@ public:
   std::string path() const {
     std::string text;
     for (const auto& folder : open_)
-      text.append(text.empty() ? "" : "/").append(folder.entries[folder.next - 1].name);
+      if (folder.next > 0)
+        text.append(text.empty() ? "" : "/").append(folder.entries[folder.next - 1].name);
     return text;
   }
 
@@ -60,26 +60,29 @@ private:
   static constexpr std::size_t ahead_max = 8;          // listings, in each open folder
   static constexpr std::size_t kept_max = 256;         // listings, so that repeated ones are read once
   static constexpr std::size_t kept_size_max = 65'536; // bytes of each
+  static constexpr std::size_t piece_size = 1U << 19U; // bytes of a listing that are read at once
 
   struct open_folder {
-    std::vector<entry> entries;
-    std::size_t path_listings; ///< bytes, with its own
+    entry listing;
+    std::uint64_t read_to = 0;       ///< bytes of it
+    std::vector<entry> entries = {}; ///< of its latest piece
     std::size_t next = 0;
     std::size_t ahead = 0;         ///< the first entry that read_ahead() has not seen
     std::size_t folders_ahead = 0; ///< between the two
   };
   using listing_key = std::pair<digest, std::uint64_t>;
 
-  pack_result enter(const entry_reader::piece& text) {
+  pack_result take(open_folder& folder, const entry_reader::piece& text) {
     if (!text)
       return unexpected(explained{text.error().text});
-    auto entries = parse_listing(*text, from_.store);
-    if (!entries)
-      return unexpected(entries.error());
-    entries_ += entries->size();
-    const auto path_listings = text->size() + (open_.empty() ? 0 : open_.back().path_listings);
-    return check_limits(open_.size() + 1, entries_, path_listings).map([&] {
-      open_.push_back({*std::move(entries), path_listings});
+    auto part = parse_part(*text, folder.read_to, folder.listing.size, from_.store);
+    if (!part)
+      return unexpected(part.error());
+    if (!folder.entries.empty() && !part->entries.empty() &&
+        folder.entries.back().name >= part->entries.front().name)
+      return misplaced(part->entries.front().name);
+    return check_limits(open_.size(), entries_ += part->entries.size()).map([&] {
+      folder = {std::move(folder.listing), part->next, std::move(part->entries)};
     });
   }
   void read_ahead(open_folder& folder, const std::function<void()>& wake) {
@@ -87,15 +90,16 @@ private:
       if (const auto& coming = folder.entries[folder.ahead++]; coming.is_folder()) {
         ++folder.folders_ahead;
         if (coming.size <= kept_size_max)
-          listing_of(coming, wake);
+          listing_of(coming, 0, wake);
       }
   }
-  std::shared_ptr<entry_reader> listing_of(const entry& folder, const std::function<void()>& wake) {
+  std::shared_ptr<entry_reader> listing_of(const entry& folder, std::uint64_t first,
+                                           const std::function<void()>& wake) {
     const listing_key key{folder.hash, folder.size};
     if (const auto known = kept_.find(key); known != kept_.end())
       return known->second;
-    auto reader = std::make_shared<entry_reader>(from_, folder, 0);
-    reader->fill(listing_size_max, wake);
+    auto reader = std::make_shared<entry_reader>(from_, folder, first, piece_size);
+    reader->fill(piece_size, wake);
     if (folder.size <= kept_size_max)
       kept_.emplace(kept_order_.emplace_back(key), reader);
     for (; kept_order_.size() > kept_max; kept_order_.pop_front())
@@ -104,9 +108,8 @@ private:
   }
 
   file_source from_;
-  std::optional<entry> entering_;
-  std::shared_ptr<entry_reader> listing_; // of that folder
   std::vector<open_folder> open_;
+  std::shared_ptr<entry_reader> reading_; // the next piece of the innermost listing
   std::uint64_t entries_ = 0;
   std::map<listing_key, std::shared_ptr<entry_reader>> kept_;
   std::deque<listing_key> kept_order_;

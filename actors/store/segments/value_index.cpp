@@ -147,6 +147,8 @@ void value_index::set_part(const digest& collection, std::uint32_t number,
 }
 
 void value_index::set_collection(const digest& id, const std::optional<collection_entry>& to) {
+  if (outer_ && to && to->expires_ms != nested)
+    outer_->insert(id);
   set(key_of(collection_kind, id),
       to ? std::optional{packer{}.u64(to->expires_ms).text(to->content).take()} : std::nullopt);
 }
@@ -221,8 +223,30 @@ value_index::collections(byte_view id_start) {
     .map([&] { return std::move(made); });
 }
 
+expected<std::vector<value_index::collection_entry>, store_errc> value_index::outer_collections() {
+  if (!outer_)
+    return collections().map([this](auto all) {
+      std::erase_if(all, [](const collection_entry& one) { return one.expires_ms == nested; });
+      outer_.emplace();
+      for (const auto& one : all)
+        outer_->insert(outer_->end(), one.id);
+      return all;
+    });
+  std::vector<collection_entry> found;
+  for (auto id = outer_->begin(); id != outer_->end();) {
+    auto one = find_collection(*id);
+    if (!one)
+      return unexpected(one.error());
+    const bool is_outer = *one && (*one)->expires_ms != nested;
+    if (is_outer)
+      found.push_back(**std::move(one));
+    id = is_outer ? std::next(id) : outer_->erase(id);
+  }
+  return found;
+}
+
 expected<std::vector<digest>, store_errc> value_index::expired(std::uint64_t now_ms) {
-  return collections().map([&](const auto& all) {
+  return (outer_ ? outer_collections() : collections()).map([&](const auto& all) {
     std::vector<digest> made;
     for (const auto& one : all)
       if (one.expires_ms > 0 && one.expires_ms <= now_ms)

@@ -26,6 +26,9 @@ public:
     bytes content;
   };
 
+  /// In place of an expiry: the collection lasts as long as another one needs it.
+  static constexpr std::uint64_t nested = ~std::uint64_t{1};
+
   explicit value_index(std::shared_ptr<record_store> in) : in_(std::move(in)) {}
 
   expected<std::optional<value>, store_errc> find_value(const digest& key);
@@ -50,6 +53,8 @@ public:
   expected<std::vector<std::uint32_t>, store_errc> parts_of(const digest& collection);
   expected<std::vector<std::pair<digest, std::uint32_t>>, store_errc> all_parts();
   expected<std::vector<collection_entry>, store_errc> collections(byte_view id_start = {});
+  /// Those whose expiry is not `nested`. Only the first call reads the others, too.
+  expected<std::vector<collection_entry>, store_errc> outer_collections();
   /// The ids of those whose time is over.
   expected<std::vector<digest>, store_errc> expired(std::uint64_t now_ms);
   /// Collections that have parts, but were never declared.
@@ -79,6 +84,8 @@ private:
   bool is_damaged_ = false;
   /// A cache of values that are not in the index, as storing a value looks it up several times.
   std::set<digest> missing_;
+  /// Has the ids of all outer collections, and may have others. Nothing: nobody has asked for them yet.
+  std::optional<std::set<digest>> outer_;
 };
 
 } // namespace troupe::store

@@ -116,6 +116,9 @@ public:
   expected<std::vector<collection_entry>, store_errc> collections(byte_view id_start = {}) {
     return index_.collections(id_start);
   }
+  expected<std::vector<collection_entry>, store_errc> outer_collections() {
+    return index_.outer_collections();
+  }
 
   /// False if no value and no part is known to be lost, so that nobody has to look for such losses.
   bool has_losses() const { return has_losses_; }

@@ -82,7 +82,8 @@ inline expected<void, store_errc> upload(chunk_store& to, const digest& file, co
   const auto ticket = store::make_upload_ticket();
   const auto done = to.begin_upload(ticket, by)
                       .and_then([&] { return to.add_to_upload(ticket, batch_of(which)); })
-                      .and_then([&] { return to.finish_upload(ticket, file); });
+                      .and_then([&] { return to.finish_upload(ticket, file); })
+                      .map([](const digest&) {});
   to.settle();
   return done;
 }

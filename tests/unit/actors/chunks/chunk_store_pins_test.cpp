@@ -286,8 +286,7 @@ TEST_CASE("chunk store: an upload does not survive a restart", "[unit][chunks]")
   CHECK(on->add_to_upload(ticket, batch_of({at(1, 5)})).error() == store_errc::restarted);
 }
 
-TEST_CASE("chunk store: an undone upload is a loss if a peer has heard of one of its chunks",
-          "[unit][chunks]") {
+TEST_CASE("chunk store: a chunk outlasts an undone upload if a peer has heard of it", "[unit][chunks]") {
   machine on;
   const auto chunk = at(1, 1);
   auto ticket = begin_upload(*on.now, {chunk});
@@ -298,8 +297,8 @@ TEST_CASE("chunk store: an undone upload is a loss if a peer has heard of one of
   const auto losses = on.losses();
   ticket.reset();
   on->settle();
-  CHECK_FALSE(has(on, chunk));
-  CHECK((on.losses() > losses) == has_heard);
+  CHECK(has(on, chunk) == has_heard);
+  CHECK(on.losses() == losses);
 }
 
 TEST_CASE("chunk store: a confirmed chunk does not vanish silently with the last upload that has it",

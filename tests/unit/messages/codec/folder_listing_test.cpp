@@ -51,7 +51,7 @@ TEST_CASE("listing: other spellings, orders and sizes are refused", "[unit][fold
   for (const auto* const start :
        {"pipe 1 ", "link 4096 ", "File 1 ", "file  1 ", "file 1  ", "file 01 ", "file +1 ", "file -1 ",
         "file 1k ", "file 0 ", "file 1 00", "file 72057594037927937 ", "file 18446744073709551617 ",
-        "folder 15 ", "folder 4194305 "}) {
+        "folder 15 ", "folder 369098753 "}) {
     CAPTURE(start);
     CHECK_FALSE(parsed(start + address + " a\n"));
   }
@@ -65,14 +65,20 @@ TEST_CASE("listing: other spellings, orders and sizes are refused", "[unit][fold
   CHECK_FALSE(parse_listing("troupe-folder 2\n", store_kind::overlay));
 }
 
-TEST_CASE("listing: 4 MiB are the limit", "[unit][folders]") {
-  std::string lines;
-  while (lines.size() + 256 < listing_size_max)
-    lines += fmt::format("file 0 - {:0246}\n", lines.size());
-  lines += "file 0 - ";
-  lines.resize(listing_size_max - listing_head.size() - 1, 'z');
-  CHECK(parsed(lines + "\n"));
-  CHECK_FALSE(parsed(lines + "z\n"));
+TEST_CASE("listing: it can be read in parts that end anywhere", "[unit][folders]") {
+  const std::string text = "troupe-folder 1\nfile 0 - a\nfile 0 - b\nfile 0 - c\n";
+  const auto part = [&](std::size_t first, std::size_t size, std::size_t count) {
+    return parse_part(std::string_view{text}.substr(first, size), first, text.size(), store_kind::overlay,
+                      count);
+  };
+  const auto first = part(0, 30, 9).value();
+  REQUIRE(first.entries.size() == 1);
+  CHECK(part(first.next, 99, 1).value().entries.at(0).name == "b");
+  CHECK(part(first.next, 99, 9).value().next == text.size());
+  CHECK_FALSE(parse_part(std::string(listing_line_max + 1, 'x'), 16, 9'999, store_kind::overlay));
+  const entry longest{entry_kind::program, std::uint64_t{1} << 56U, digest{1},
+                      std::string(entry_name_max, 'x')};
+  CHECK(line_of(longest, store_kind::overlay).size() <= listing_line_max);
 }
 
 } // namespace folder_listing_test

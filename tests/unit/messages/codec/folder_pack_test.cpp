@@ -19,17 +19,9 @@ std::string error_of(const std::string& pack) {
   return root ? "" : root.error().text;
 }
 
-/// Folders within each other. Each has these lines before or after its subfolder "m".
-std::string nested(std::size_t levels, const std::string& before = "", const std::string& after = "") {
-  return before + (levels > 1 ? "folder 0 - m\n" + nested(levels - 1, before, after) : "") + after + "end\n";
-}
-
-/// Each line has 256 bytes.
-std::string empty_files(char initial, std::size_t count) {
-  std::string lines;
-  for (std::size_t i = 0; i < count; ++i)
-    lines += fmt::format("file 0 - {}{:0245}\n", initial, i);
-  return lines;
+/// Folders within each other.
+std::string nested(std::size_t levels) {
+  return (levels > 1 ? "folder 0 - m\n" + nested(levels - 1) : "") + "end\n";
 }
 
 TEST_CASE("pack: the folder with hello.txt has its known address", "[unit][folders]") {
@@ -68,15 +60,9 @@ TEST_CASE("pack: errors say what is wrong, and where", "[unit][folders]") {
   CHECK(error_of(std::string(32'769, 'a')) == "a line of the pack is too long");
 }
 
-TEST_CASE("pack: levels and listings are limited", "[unit][folders]") {
+TEST_CASE("pack: levels are limited", "[unit][folders]") {
   CHECK(error_of(nested(levels_max)).empty());
   CHECK(error_of(nested(levels_max + 1)).ends_with("more than 64 levels"));
-  const auto full = empty_files('a', 16'383) + "file 0 - " + std::string(230, 'z');
-  CHECK(test::memory_folders{}.put(full + "\nend\n").value().size == listing_size_max);
-  CHECK(error_of(full + "z\nend\n").find("too many entries") != std::string::npos);
-  // The limit of a path is only passed when the inner folders have ended.
-  CHECK(
-    error_of(nested(9, empty_files('a', 7'300), empty_files('z', 7'300))).ends_with("32 MiB of listings"));
 }
 
 TEST_CASE("pack: a million entries are the limit", "[unit][folders]") {

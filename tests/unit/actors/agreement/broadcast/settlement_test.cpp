@@ -113,7 +113,11 @@ TEST_CASE("new key: does without a withheld slot only if that slot can have no c
 
   // No holder gives the payload to the new key, and each import has the answer of member 1.
   bool is_importing = true;
+  // Member 6 does not answer member 4, which has to rely on the others' imports.
   cluster.lose = [&](const peer_id& from, const peer_id& to, const packet& what) {
+    const auto* const answer = std::get_if<lock_answer_ptr>(&what);
+    if (answer && is_first_hand((*answer)->gen) && from == actor_number(6) && to == actor_number(4))
+      return true;
     return (to == actor_number(7) && std::holds_alternative<send_ptr>(what)) ||
            (is_importing && from == actor_number(5) && std::holds_alternative<lock_answer_ptr>(what));
   };
@@ -124,7 +128,9 @@ TEST_CASE("new key: does without a withheld slot only if that slot can have no c
   CHECK_FALSE(cluster[7].memory().has_settled);
   is_importing = false;
   bank.settle();
-  CHECK(cluster[5].memory().of(actor_number(3)).has_void_imports == !has_quorum);
+  bank.settle();
+  for (const auto member : {4U, 5U})
+    CHECK(cluster[member].memory().of(actor_number(3)).imported->locks.empty() == !has_quorum);
   CHECK(cluster[7].memory().has_settled == !has_quorum);
 
   cluster.lose = nullptr;

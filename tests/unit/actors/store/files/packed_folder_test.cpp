@@ -116,13 +116,16 @@ TEST_CASE("packed folder: listings that repeat are read once, and end at the lim
   CHECK(on.opened == 10);
 }
 
-TEST_CASE("packed folder: the listings above an entry are limited", "[unit][folders]") {
+TEST_CASE("packed folder: a long listing is read in pieces", "[unit][folders]") {
   scene on;
-  auto entries = repeated({}, 14'500, entry_name_max);
-  for (int level = 0; level < 9; ++level)
-    entries.front() = on.folder("0", entries);
-  CHECK(on.error_in(entries.front()) ==
-        "0/0/0/0/0/0/0/0: folders within each other have more than 32 MiB of listings\n");
+  auto entries = repeated({}, 5'000, entry_name_max);
+  entries.front() = on.folder("0", {on.file("inner", "content")});
+  const auto root = on.folder("", entries);
+  folder_index index{on.source(), root};
+  CHECK(on.next_hashes(index, 9).value().size() == 2);
+  CHECK(on.opened == 4);
+  std::swap(entries[1'984], entries[1'985]); // where the first piece ends
+  CHECK(on.error_in(on.folder("", entries)).ends_with("in the wrong order\n"));
 }
 
 TEST_CASE("packed folder: little is read ahead of a slow reader", "[unit][folders]") {
@@ -163,7 +166,8 @@ TEST_CASE("folder: a listing is known by its first line", "[unit][folders]") {
   for (const auto& one : {on.folder("", {}), on.file("", "short"), on.file("", "troupe-folder 10\n")}) {
     std::vector<bool> answers;
     sniff_folder(on.source(), one.hash, one.size, [&](const auto& is) { answers.push_back(is.value()); });
-    read_listing(on.source(), one, [&](const auto& entries) { answers.push_back(entries.has_value()); });
+    read_listing(on.source(), one, 0, 9,
+                 [&](const auto& entries) { answers.push_back(entries.has_value()); });
     on.run();
     CHECK(answers == std::vector(2, one.is_folder()));
   }
