@@ -274,10 +274,11 @@ class Keeping(InStore):
         node = self.node("node")
         command(node, "rm", removed)
         command(node, "gc")
-        expect(self.state(node)["used"], used)
+        ending = 40 if self.store == OVERLAY else 0  # the chunk that ends a claim
+        expect(self.state(node)["used"], used + ending)
         self.expect_folder(node, kept, sources[0])
         command(node, "rm", kept)
-        expect((self.state(node)["files"], self.state(node)["used"]), ([], 0))
+        expect((self.state(node)["files"], self.state(node)["used"]), ([], 2 * ending))
 
     def test_a_file_and_a_folder_that_lists_it_outlive_each_other(self) -> None:
         node, source = self.node("node"), self.folder("site", SITE)

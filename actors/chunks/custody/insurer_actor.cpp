@@ -29,7 +29,7 @@ struct insurer_state {
     testimony answer;
   };
   std::size_t rescues = 0;
-  std::deque<lost_chunk> to_repair; ///< The first one is being repaired. Each costs up to 128 requests.
+  std::deque<lost_chunk> to_repair; ///< From parity, one at a time, as each costs up to 128 requests.
   static inline const char* name = "insurer";
   insurer_state() = default;
 
@@ -110,21 +110,27 @@ struct insurer_state {
   /// brings it back. After a timeout it says nothing, as it may well have the chunk for the next challenge.
   void rescue(const lost_chunk& lost) {
     ++rescues;
-    service->source(self, rescued_within)({lost.question.address},
-                                          [=, this](std::size_t, const found_chunk& content) {
-                                            if (content || can_pass(content.error()))
-                                              return conclude(lost, content);
-                                            if (to_repair.push_back(lost); to_repair.size() == 1)
-                                              repair_first();
-                                          });
+    const auto came = [=, this](std::size_t, const found_chunk& content) {
+      if (content || can_pass(content.error()))
+        conclude(lost, content);
+      else if (lost.question.parent.empty())
+        repair(lost, [] {});
+      else if (to_repair.push_back(lost); to_repair.size() == 1)
+        repair_groups();
+    };
+    service->source(self, rescued_within)({lost.question.address}, came);
   }
-  void repair_first() {
-    const auto& question = to_repair.front().question;
-    repair_chunk(service->source(self, rescued_within), question.address, question.parent,
-                 [this](const found_chunk& content) {
-                   conclude(to_repair.front(), content);
-                   if (to_repair.pop_front(); !to_repair.empty())
-                     repair_first();
+  void repair_groups() {
+    repair(to_repair.front(), [this] {
+      if (to_repair.pop_front(); !to_repair.empty())
+        repair_groups();
+    });
+  }
+  void repair(const lost_chunk& lost, const std::function<void()>& then) {
+    repair_chunk(service->source(self, rescued_within), lost.question.address, lost.question.parent,
+                 [=, this](const found_chunk& content) {
+                   conclude(lost, content);
+                   then();
                  });
   }
   void conclude(lost_chunk lost, const found_chunk& content) {

@@ -97,8 +97,10 @@ TEST_CASE_METHOD(insured_scene, "insurer: looks for at most 1,024 lost chunks at
     CHECK(got<wire::CustodyAnswer>().size() == 1);
     // A peer that is only silent may still have the chunks, so the insurer admits no loss yet.
     const bool answers = round != 1;
-    for (const auto& request : got<wire::ChunkRequest>())
-      if (answers)
+    // It asks for each chunk, and then for the copies that a root would have.
+    for (auto requests = got<wire::ChunkRequest>(); answers && !requests.empty();
+         requests = got<wire::ChunkRequest>())
+      for (const auto& request : requests)
         say_about_chunk(answer_frame(request->id(), nullptr));
     on.pass(9s); // less than a challenger waits
     CHECK(got<wire::CustodyAnswer>().size() == (answers ? 1'024 : 0));
