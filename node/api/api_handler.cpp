@@ -64,7 +64,7 @@ bool only_reads(const guarded_route& guarded) {
     "agreement", "agreement/value", "agreement/file", "agreement/operation", "agreement/operations",
     "pubsub", "overlay", "overlay/nodes/*", "overlay/closest/*",
     "blocks", "blocks/debts", "blocks/spent", "blocks/*/status", "chunks", "chunks/files", "chunks/*/status",
-    "feeds", "feeds/pins", "insurance", "insurance/cheats/*",
+    "feeds", "feeds/pins", "feeds/versions", "insurance", "insurance/cheats/*",
     "durable", "durable/*", "durable/*/*", "durable/*/*/_logs/*", "durable/*/*/_maps/*", "durable/*/*/_work",
     "durable/_flows", "durable/*/*/_flows/*", "durable/*/*/_flows/*/steps", "durable/_paused",
     "durable/_snapshot", "durable/_snapshot/*", "durable/dead-letters"};

@@ -329,7 +329,9 @@ class OpenApi(WithNodes):
         for name, paths in {
             "BlockFile": [f"blocks/{cid}/status"],
             "ChunkFile": [f"chunks/{address}/status"],
-            "Place": [f"files/{cid}", f"files/{address}%2Fa%20b?format=json"],  # generated clients encode the slash
+            # Generated clients encode the slash.
+            "Place": [f"files/{cid}?limit=0", f"files/{address}%2Fa%20b?format=json"],
+            "SiteVersions": ["feeds/versions?topic=news"],
             "FeedUpdate": [f"feeds/{feed}"],
         }.items():
             answered = {field for path in paths for field in self.bank.json(f"/api/v1/{path}")}

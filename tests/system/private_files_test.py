@@ -63,7 +63,8 @@ class Private(WithNodes):
         self.expect_folder(self.storer, address + "/a", source / "a")
         for path, data in (("a/b/deep.txt", TEXT), ("many/0000", b"0"), ("many/0777", b"777"), ("a/empty", b"")):
             expect(content(self.storer, f"{address}/{path}"), data)
-        expect([one["name"] for one in report(self.storer, "ls", address + "/a")["entries"]], ["b", "empty", "link", "none"])
+        listed = report(self.storer, "ls", address + "/a")["entries"]
+        expect([one["name"] for one in listed], ["b", "empty", "link", "none"])
         expect(content(self.storer, address.replace("#", "/z#")), b"last")
         self.assertIn("no entry", refusal(self.storer, "get", address + "/many/1000"))
         self.assertIn("leave out the path", refusal(self.storer, "pin", address + "/a"))
