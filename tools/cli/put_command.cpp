@@ -241,8 +241,8 @@ expected<std::string, explained> store_content(const content_options& options, c
     return hash_only(options, name, from);
   if (options.is_private)
     from.encrypt(name);
-  const auto answer = options.insure.empty() ? send_file(options, options.is_private ? "" : name, from)
-                                             : send_insured(options, from);
+  auto answer = options.insure.empty() ? send_file(options, options.is_private ? "" : name, from)
+                                       : send_insured(options, from);
   if (!answer || !options.is_private)
     return answer;
   if (!options.insure.empty())
