@@ -9,7 +9,7 @@
 
 namespace troupe::folders {
 
-/// A file or folder that a private address has led to.
+/// The result of opening a private address: the file or folder, and what is needed to read it.
 struct private_place {
   private_entry found;
   place stored; ///< the ciphertext

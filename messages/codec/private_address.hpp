@@ -9,7 +9,7 @@
 namespace troupe::folders {
 
 struct private_address {
-  file_address stored; ///< of the ciphertext
+  file_address stored; ///< the address of the ciphertext
   shared_key key;
   std::string path = {}; ///< within a folder; it is empty, or begins with a slash
 

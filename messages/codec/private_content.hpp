@@ -55,7 +55,7 @@ private:
   segment_sealer sealer_{key_};
   entry root_;
   std::vector<open_folder> open_{1};
-  std::string listings_; ///< of the folders that have ended
+  std::string listings_; ///< the listings of the folders that are complete
   std::string out_;
   bool has_ended_ = false;
 };

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A claim says that a node still wants the chunks of an upload. Its id is the address of a chunk that holds a
-// secret, and its owner ends the claim by publishing that chunk, the ending. Pure. See
+// A claim says that a node still wants the chunks of an upload. The claim's id is the address of a secret
+// chunk, called its ending. To end the claim, the owner publishes that chunk. This file does no I/O. See
 // docs/protocols/chunks.md, "Claims".
 #pragma once
 
@@ -10,7 +10,7 @@ namespace troupe::chunks {
 
 /// For chunks that have come without a claim. Nobody can end it.
 constexpr digest no_claim{};
-/// For chunks that a node has only fetched for a reader. This claim has always ended.
+/// The claim of cached chunks, which a node has fetched for a reader. It counts as ended from the start.
 constexpr digest cache_claim{1};
 
 constexpr std::size_t ending_size = 8 + sizeof(digest); ///< bytes, with the span

@@ -83,7 +83,7 @@ public:
     if (!kept)
       return false;
     const auto linked = static_cast<std::size_t>(std::ranges::count_if(*kept, &kept_version::number));
-    // A light node stores the new version, and only then hears that no full node takes it.
+    // If this node has stored the new version, then its peers are the ones that lack room.
     const bool is_stored_here = !new_address.empty() || linked < kept->size();
     auto& keep = is_stored_here ? keep_on_peers_ : keep_here_;
     keep = std::min(keep, linked);

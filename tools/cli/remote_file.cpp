@@ -51,7 +51,7 @@ expected<remote_file, explained> find_file(const file_options& options, const st
   if (!at)
     return unexpected(at.error());
   remote_file made{at->address, at->in_overlay, at->path, at->address};
-  // The answer has no content, which may need a long time. With HEAD, a refusal would have no text, either.
+  // If-None-Match skips the content, which can be slow to fetch. HEAD would also skip the text of an error.
   http_request first{"GET", made.path};
   first.headers = {{"If-None-Match", "*"}};
   const auto found = transfer_patiently(options, first, find_limit);

@@ -102,7 +102,7 @@ void lock_denials::on_query(const peer_id& from, const lock_query& what) {
 
 // ---- counting
 
-// The answer needs no proof, as both counts allow for the members that deny a slot falsely.
+// A denial carries no proof. The thresholds in count_denials hold even if all faulty members lie.
 void lock_denials::on_answer(const peer_id& from, const lock_answer& what) {
   if (!check_group(from, what.group) || !view_.was_member(from) || !doubted_since(what.source))
     return;
@@ -112,9 +112,10 @@ void lock_denials::on_answer(const peer_id& from, const lock_answer& what) {
   count_denials(what.source);
 }
 
-/// Each quorum of a generation has a correct member among that generation's witnesses. That member would have
-/// the payload, so no earlier generation has made a certificate. In the present one, locks are first-hand.
-/// One correct member with a clear import shows the same, which helps if a witness only answers some members.
+/// Drops the open slots of an old key once they cannot have a certificate. There are two proofs of that:
+/// - In each earlier generation, so many members deny having had the payload that every quorum includes a
+///   correct one of them. The present generation needs no count, as its locks are first-hand.
+/// - A correct voter has imported no open slot. This helps if a witness answers only some of the members.
 void lock_denials::count_denials(const peer_id& source) {
   const auto since = doubted_since(source);
   if (!since)

@@ -10,7 +10,7 @@ namespace troupe::brb {
 
 /// A query for the last slot whose payload a member has had, and the answer, have this bit in the generation.
 constexpr std::uint64_t first_hand_bit = std::uint64_t{1} << 62U;
-/// The answer also has this bit if the member's import for its present generation names no open slot.
+/// Set in an answer if the member has imported no open slot of that key into its present generation.
 constexpr std::uint64_t clear_import_bit = std::uint64_t{1} << 61U;
 
 inline bool is_first_hand(generation of_frame) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The actor that carries the endings of claims (docs/protocols/chunks.md, "Claims"). It gives those of this
-// node to the network. While the store is nearly full, it looks for those that no stream has brought.
+// This actor tells the network which of this node's claims have ended. While the store is nearly full, it
+// also asks the network whether the claims of other nodes have ended. See docs/protocols/chunks.md, "Claims".
 #include "actors/chunks/exchange_interface.hpp"
 #include "actors/runtime/shell/spawn.hpp"
 
@@ -20,7 +20,7 @@ struct claims_state {
   claim_work work;
   bool is_telling = false;
   bool is_looking = false;
-  bool is_waiting = false;         ///< for the next round while the store is crowded
+  bool is_waiting = false;         ///< a timer for the next round is set
   std::uint64_t refusals_seen = 0; ///< when the last round began
   digest asked_up_to{};
   static inline const char* name = "chunk-claims";

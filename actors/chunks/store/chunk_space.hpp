@@ -13,7 +13,7 @@ using withdrawal = std::shared_ptr<const void>;
 class chunk_space {
 public:
   using place = group_table::place;
-  /// Beyond so many unwanted groups, the oldest go although the quota has room, as each one takes memory.
+  /// Each unwanted group takes memory. Above this count, the oldest are deleted even if the quota has room.
   static constexpr std::size_t unwanted_max = 65'536;
 
   chunk_space(store::value_store& values, group_table& groups, bin_ledger& ledger)

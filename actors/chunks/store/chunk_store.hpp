@@ -26,7 +26,7 @@ struct chunk_batch {
 };
 /// What an upload is for. Zeros stand for nothing.
 struct upload_purpose {
-  digest claim = no_claim; ///< of a peer's upload
+  digest claim = no_claim; ///< the claim that a peer has sent with its upload
   digest repair_of = {};   ///< the file whose lost chunks the upload has
   digest version_of = {};  ///< the own feed for which the file is put
 };

@@ -51,7 +51,7 @@ inline digest id_about(const digest& feed, collection_kind kind) {
 struct listed_chunks {
   std::vector<digest> addresses;   ///< by number, ascending
   std::uint64_t first, last;       ///< all chunks with these numbers are listed, or are gone
-  std::uint64_t newest = 0;        ///< of the bin
+  std::uint64_t newest = 0;        ///< the highest number in the bin
   std::vector<digest> claims = {}; ///< one for each chunk of a bin
 };
 

@@ -141,7 +141,7 @@ private:
     std::string key = {};       ///< of its syncer; empty: it cannot start yet
     std::uint32_t first_id = 0; ///< of its two subscriptions; 0: the syncer does not run
     syncer::view now = {};
-    digest claim = {}; ///< of a file
+    digest claim = {}; ///< the upload's claim, if the stream is that of a file
   };
   struct publisher {
     bool is_open = false;

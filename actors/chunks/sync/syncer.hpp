@@ -49,7 +49,7 @@ public:
     /// Whether a chunk can be in the stream. Null: all can.
     std::function<bool(const digest&)> fits = nullptr;
     bool keeps = false; ///< the peer relies on the answer to its last offer: see `keep`
-    digest claim = {};  ///< of a file
+    digest claim = {};  ///< the upload's claim, if the stream is that of a file
   };
 
   // ---- inputs
