@@ -95,13 +95,14 @@ expected<node_config, explained> config_of(const worker::options& with, const st
   if (const auto file = with.folder / "node.toml"; std::filesystem::exists(file))
     from.file = file.string();
   from.variables = environment_variables();
-  if (!name.empty()) // Without its keys, a whole node would publish in plain text.
+  if (!name.empty()) {
+    // Without its keys, a whole node would publish in plain text.
     std::erase_if(from.variables, [](const auto& one) { return one.first != "TROUPE_PUBSUB_KEYS"; });
-  if (!name
-         .empty()) // A whole node has no API, and would refuse settings whose counterparts are in variables.
+    // A whole node has no API, and would refuse settings whose counterparts are in variables.
     for (const std::string key :
          {"node.api", "node.api_read_token", "node.api_call_token", "node.api_certificate", "node.api_key"})
       from.flags.insert(from.flags.end(), {key, std::string{key == "node.api" ? "off" : ""}});
+  }
   auto loaded = load_config(from);
   if (!loaded)
     return unexpected(loaded.error().front());

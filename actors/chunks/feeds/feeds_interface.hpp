@@ -35,8 +35,8 @@ struct feed_pin_result {
 struct trim_options {
   std::size_t keep = 3; ///< So many of the newest versions stay.
   digest spared = {};   ///< So does this one, even if no update leads to it yet.
-  bool keeps_here =
-    false; ///< The other versions only lose their copies, until an update leads to them again.
+  /// If set, the other versions stay on this node, and only lose their copies on other nodes.
+  bool keeps_here = false;
 };
 
 /// Methods may be called from any thread. Answers come on threads of the runtime, so callbacks must not
@@ -69,9 +69,8 @@ public:
   void pins(answer<std::vector<pinned_feed>> done) const;
   /// The files that are kept as versions of the own feed with this topic, the newest first.
   void versions(std::string_view topic, answer<std::vector<site_version>> done) const;
-  /// Removes old versions, and answers with those that it has
-  /// dropped. The version of the latest update always stays, and so does a file that the user has also put or
-  /// pinned.
+  /// Removes old versions, and answers with a list of them. The version of the latest update always stays,
+  /// and so does a file that the user has also put or pinned.
   void trim(std::string_view topic, const trim_options& options,
             answer<std::vector<site_version>> done) const;
   /// `first`: 0 for the latest one, or for 1 if there is none yet.
