@@ -364,10 +364,12 @@ library::contents_of(const file_status& known) {
 /// Adds the entries of a folder to `listed`, unless that is null.
 expected<file_status, blocks_errc> library::inspect(const content_id& id, std::set<digest>* listed) {
   auto known = status(id);
-  if (const auto* const whole = known && listed ? folders_.whole().find(id.hash) : nullptr) {
-    known->folder = *whole;
-    return known;
-  }
+  if (known && listed)
+    if (const auto* const remembered =
+          (known->is_pinned ? folders_.whole() : folders_.cached()).find(id.hash)) {
+      known->folder = *remembered;
+      return known;
+    }
   const auto folder = known.and_then([&](const file_status& found) { return contents_of(found); });
   if (!folder || !*folder)
     return folder ? known : unexpected(folder.error());
@@ -401,7 +403,7 @@ expected<file_list, blocks_errc> library::list() {
   std::set<digest> entries, pins;
   std::vector<digest> strays;
   const auto is_entry = [&](const digest& file) {
-    return entries.contains(file) || folders_.whole().lists(file);
+    return entries.contains(file) || folders_.whole().lists(file) || folders_.cached().lists(file);
   };
   for (const auto& collection : *all) {
     if (collection.expires_ms == 0)

@@ -117,7 +117,7 @@ stored_folders::result<folder_status> stored_folders::status_of(const contents& 
 
 // ---- who needs an entry
 
-whole_folders& stored_folders::whole() {
+folder_table& stored_folders::whole() {
   if (std::exchange(damage_seen_, values_->forgotten()) != values_->forgotten()) {
     whole_ = {};
     strays_.reset();
@@ -137,8 +137,9 @@ void stored_folders::note_status(const stored_file& folder, const contents& list
 }
 
 stored_folders::result<std::vector<stored_folders::stored_file>> stored_folders::loose_files() {
-  whole();
-  auto all = strays_ ? values_->outer_collections() : values_->collections();
+  auto all = read_cached();
+  if (whole(); all && !strays_)
+    all = values_->collections();
   for (std::size_t i = 0; all && strays_ && i < strays_->size(); ++i) {
     const auto stray = values_->find((*strays_)[i]);
     if (!stray)
@@ -208,22 +209,24 @@ stored_folders::result<std::set<digest>> stored_folders::listed_by_pinned(const 
   return values_->forgotten() == damage_before ? listed : listed_by_pinned(except, minds_damage);
 }
 
-stored_folders::result<std::set<digest>> stored_folders::listed_by_cached(const std::set<digest>& except) {
-  auto all = values_->outer_collections();
+stored_folders::result<std::vector<stored_folders::stored_file>> stored_folders::read_cached() {
+  auto all = cached_.outer_files();
   if (!all)
-    return unexpected(all.error());
+    return all;
   std::ranges::stable_sort(*all, {}, &stored_file::expires_ms); // a folder comes before its entries
-  std::set<digest> listed;
+  auto& known = cached_.table();
   for (const auto& file : *all) {
-    if (file.expires_ms == 0 || except.contains(file.id) || listed.contains(file.id))
+    if (file.expires_ms == 0 || known.find(file.id) != nullptr || known.lists(file.id))
       continue;
     const auto folder = contents_if_folder(file);
-    if (!folder)
-      return unexpected(folder.error());
-    for (const auto& next : folder->entries)
-      listed.insert(next.hash);
+    const auto status = folder.and_then([this](const contents& listed) { return status_of(listed); });
+    if (!status)
+      return unexpected(status.error());
+    if (!folder->entries.empty())
+      known.add(file.id, folder->entries, status->missing);
   }
-  return listed;
+  cached_.note_read(*all);
+  return all;
 }
 
 // ---- changing
@@ -256,18 +259,21 @@ stored_folders::result<bool> stored_folders::release(const stored_file& file, st
                              decode_manifest(file.content).value_or(manifest{}).name.empty();
   // Two damaged folders must not keep each other from being removed.
   const bool minds_damage = released.size() > 1 && !has_lost_listing(*folder);
+  const bool minds_cached = deletes && released.size() > 1;
+  if (const auto read = minds_cached ? read_cached() : std::vector<stored_file>{}; !read)
+    return unexpected(read.error());
+  for (const auto& id : released)
+    cached_.erase(id);
   const auto pinned = can_be_listed ? listed_by_pinned(file.id, minds_damage) : std::set<digest>{};
-  const auto cached = deletes && released.size() > 1 ? listed_by_cached({released.begin(), released.end()})
-                                                     : std::set<digest>{};
-  if (!pinned || !cached)
-    return unexpected(pinned ? cached.error() : pinned.error());
+  if (!pinned)
+    return unexpected(pinned.error());
   const auto is_listed = [&](const digest& entry) { return pinned->contains(entry) || whole_.lists(entry); };
   if (file.expires_ms == kept_for_folder && is_listed(file.id))
     return false;
   const auto let_go = [&](const std::optional<stored_file>& known) -> result<> {
     if (!known || (known->expires_ms == 0 && known->id != file.id))
       return {};
-    if (deletes && !is_listed(known->id) && !cached->contains(known->id))
+    if (deletes && !is_listed(known->id) && !(minds_cached && cached().lists(known->id)))
       return values_->remove(known->id);
     const bool is_kept = known->expires_ms == 0 || known->expires_ms == kept_for_folder;
     const auto until = is_listed(known->id) ? kept_for_folder : expires_ms;

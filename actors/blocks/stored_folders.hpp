@@ -4,8 +4,7 @@
 // could leave behind. Blocking. Single-threaded.
 #pragma once
 
-#include "actors/blocks/whole_folders.hpp"
-#include "actors/store/segments/value_store.hpp"
+#include "actors/blocks/cached_folders.hpp"
 #include "messages/codec/manifest.hpp"
 
 #include <set>
@@ -35,11 +34,14 @@ public:
   result<bool> is_complete(const folders::entry& file);
   result<folder_status> status_of(const contents& folder);
 
-  /// The table of whole folders, which is empty again after damage.
-  whole_folders& whole();
+  /// The pinned folders that are complete. Such a folder only changes when it loses its pin, or when the
+  /// store finds damage, and then the table is empty again.
+  folder_table& whole();
+  /// The cached folders, as loose_files() has found them.
+  const folder_table& cached() { return cached_.table(); }
   /// Adds the folder to that table if it is pinned and complete.
   void note_status(const stored_file& folder, const contents& listed, const folder_status& status);
-  /// All files but those that are only kept for a whole folder. Some of those may be among them.
+  /// All files but the entries of whole and cached folders. Some entries may be among them.
   result<std::vector<stored_file>> loose_files();
   /// Takes note of the files in loose_files() that are kept for a folder although no folder lists them.
   void note_strays(std::vector<digest> files) { strays_ = std::move(files); }
@@ -64,10 +66,12 @@ private:
   bool has_lost_listing(const contents& folder);
   /// Leaves out what whole folders list.
   result<std::set<digest>> listed_by_pinned(const digest& except, bool minds_damage);
-  result<std::set<digest>> listed_by_cached(const std::set<digest>& except);
+  /// Completes the table of cached folders, and returns the result of cached_folders::outer_files().
+  result<std::vector<stored_file>> read_cached();
 
   store::value_store* values_;
-  whole_folders whole_;
+  folder_table whole_;
+  cached_folders cached_{*values_};
   std::uint64_t damage_seen_;                 // value_store::forgotten() when `whole_` was last emptied
   std::optional<std::vector<digest>> strays_; // nothing: only a look at all files can tell
   std::optional<std::set<digest>> pins_;      // files that may be pinned folders; nothing: not looked for yet

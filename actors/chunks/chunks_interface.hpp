@@ -79,8 +79,10 @@ public:
   void remove(const digest& file, answer<std::monostate> done) const;
   /// Like remove(), but the copies on other nodes stay for good.
   void remove_here(const digest& file, answer<std::monostate> done) const;
-  /// Like remove(), but the feed with this id does not protect the file.
-  void remove_from_feed(const digest& file, const std::string& feed, answer<std::monostate> done) const;
+  /// Like remove() or remove_here(), but the feed with this id does not protect the file, and loses its
+  /// versions.
+  void remove_from_feed(const digest& file, const digest& feed, bool ends_claims,
+                        answer<std::monostate> done) const;
   void status(answer<store_state> done) const;
   void streams(answer<sync_state> done) const;
   /// The files that were put or pinned here: all, or only this one.

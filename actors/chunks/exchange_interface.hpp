@@ -32,9 +32,9 @@ using store_actor = store::store_actor<
   &chunk_store::put, &chunk_store::find_progress, &chunk_store::save_progress, &chunk_store::set_depth,
   &chunk_store::set_copies, &chunk_store::set_withdrawal, &chunk_store::set_counted_on,
   &chunk_store::begin_upload, &chunk_store::add_to_upload, &chunk_store::finish_upload, &chunk_store::release,
-  &chunk_store::note_given, &chunk_store::remove, &chunk_store::begin_pin, &chunk_store::pin,
-  &chunk_store::end_pin, &chunk_store::unpin, &chunk_store::sync, &chunk_store::describe,
-  &chunk_store::kept_files, &chunk_store::describe_upload, &chunk_store::list_upload,
+  &chunk_store::note_given, &user_files::keeps, &user_files::keeps_site, &user_files::remove_unless_needed,
+  &chunk_store::begin_pin, &chunk_store::pin, &chunk_store::end_pin, &chunk_store::unpin, &chunk_store::sync,
+  &chunk_store::describe, &chunk_store::kept_files, &chunk_store::describe_upload, &chunk_store::list_upload,
   &chunk_store::latest_update, &chunk_store::add_update, &feed_table::latest, &feed_table::latest_of_own,
   &feed_table::set_unconfirmed, &feed_table::unconfirmed, &pinned_feeds::pin, &pinned_feeds::unpin,
   &pinned_feeds::keep, &pinned_feeds::list, &pinned_feeds::lacking, &chunk_store::check_some,
@@ -42,7 +42,7 @@ using store_actor = store::store_actor<
   &custody::custody_store::insure, &custody::custody_store::next_offer, &custody::custody_store::accept,
   &custody::custody_store::testify, &custody::custody_store::note_cheat, &custody::custody_store::accusations,
   &chunk_store::describe_claims, &group_table::live_claims, &own_claims::reclaim, &own_claims::announce,
-  &own_claims::note_told, &site_versions::note_users, &site_versions::reserve, &site_versions::list,
+  &own_claims::note_told, &site_versions::note_pin, &site_versions::reserve, &site_versions::list,
   &site_versions::trim>;
 
 using claims_handle = handle<takes<claim_work>>;

@@ -4,8 +4,9 @@
 
 #include "actors/blocks/blocks_interface.hpp"
 #include "actors/chunks/feeds/feeds_interface.hpp"
-#include "actors/folders/page_cache.hpp"
+#include "actors/folders/lru_cache.hpp"
 #include "actors/store/files/packed_folder.hpp"
+#include "messages/codec/listing_page.hpp"
 #include "messages/types/gateway_rules.hpp"
 
 #include <set>
@@ -104,6 +105,8 @@ public:
 
 private:
   struct path_walk;
+  /// The pages of large listings, by the hash and size of the listing and the page's number: about 20 MiB.
+  using page_cache = lru_cache<std::tuple<digest, std::uint64_t, std::uint64_t>, listing_page, 512>;
 
   template <class T>
   bool admit(store_kind store, answer<T>& done) const;
@@ -112,7 +115,7 @@ private:
   void open(const file_address& root, const std::string& path, answer<place> done) const;
   void walk(path_walk at, const answer<place>& done) const;
   void search(const place& folder, const page_search& open, const answer<entry>& done) const;
-  void read_page(const place& folder, std::uint64_t number, const answer<page_cache::page_ptr>& done) const;
+  void read_page(const place& folder, std::uint64_t number, const answer<page_cache::value_ptr>& done) const;
   void follow_link(path_walk at, const entry& link, const answer<place>& done) const;
   void make_room(const place& wanted, const std::function<void()>& then) const;
 

@@ -2,6 +2,7 @@
 // The gateway: serves folders and feeds to browsers (docs/reference/files.md, "The gateway"). A site is
 // either below a path such as /ADDRESS/, or has a host of its own. The answers are made on the node's caller.
 #include "actors/chunks/exchange_interface.hpp"
+#include "actors/folders/page_versions.hpp"
 #include "actors/folders/paths_interface.hpp"
 #include "actors/folders/site_access_interface.hpp"
 #include "actors/folders/site_host.hpp"
@@ -50,15 +51,26 @@ http_response redirect_to(const std::string& target) {
   return {302, "text/plain", "", {{"Location", target}}};
 }
 
+/// What all requests to a gateway share.
+struct gateway_state {
+  const site_lists lists;
+  page_versions versions = {};
+};
+
 /// One request for a path of a site.
 struct visit {
   tree of;
+  std::shared_ptr<gateway_state> gateway;
+  site_name site;
   std::string path; ///< Within the site. It begins with a slash, or is empty.
   bool has_own_host;
   /// Links in a page only work below a slash. This target is relative, so it also fits behind a proxy.
   std::string with_slash;
   std::string without_slash; ///< likewise; empty unless the client has sent a slash at the end
   http_reply reply;
+  browser visitor;
+  bool is_for_page; ///< The browser navigates, and does not load a part of a page.
+  bool takes_html;
 
   // `root` is an address, which a path may follow.
 
@@ -70,20 +82,18 @@ struct visit {
     });
   }
 
-  /// The lookup does not wait for a silent peer, which would take all sites down.
+  /// The parts of a page come from the page's version, unless that version lacks them or is gone.
   void serve_feed(const digest& feed) const {
-    const auto& service = of.overlay().service();
-    if (!service)
+    if (!of.overlay().service())
       return reply(http_error(404, chunks::running::absent));
-    const auto found = [*this](const chunks::feed_update& update) {
-      if (const auto target = path_in_update(update.content))
-        return serve(*target);
-      if (path.size() > 1)
-        return reply(http_error(409, "the latest update of the feed is no address"));
-      reply(
-        {200, "text/plain; charset=utf-8", update.content, {{"ETag", fmt::format("\"{}\"", update.number)}}});
+    const auto of_page = is_for_page ? std::nullopt : gateway->versions.find(feed, visitor, now_ms());
+    if (!of_page)
+      return serve_latest(feed);
+    auto first_try = *this;
+    first_try.reply = [*this, feed](http_response answer) {
+      answer.status == 404 || answer.status >= 500 ? serve_latest(feed) : reply(std::move(answer));
     };
-    post(service->feeds, chunks::want_latest{feed, {service->links.caller, or_refuse(reply, found)}, true});
+    first_try.serve(*of_page);
   }
 
 private:
@@ -92,9 +102,46 @@ private:
     unsigned status;
   };
 
+  std::uint64_t now_ms() const { return of.overlay().service()->links.context.clock->wall_ms(); }
+
+  void serve_update(const digest& feed, std::uint64_t number, const std::string& target) const {
+    if (!is_for_page)
+      return serve(target);
+    const auto cookie = gateway->versions.note_page(feed, visitor, number, target, now_ms());
+    auto page = *this;
+    if (has_own_host)
+      page.reply = [reply = reply, cookie](http_response answer) {
+        set_header(answer, "Set-Cookie", cookie);
+        reply(std::move(answer));
+      };
+    page.serve(target);
+  }
+
+  /// The lookup does not wait for a silent peer, which would take all sites down.
+  void serve_latest(const digest& feed) const {
+    const auto& service = of.overlay().service();
+    const auto found = [*this, feed](const chunks::feed_update& update) {
+      if (const auto target = path_in_update(update.content))
+        return serve_update(feed, update.number, *target);
+      if (path.size() > 1)
+        return reply(http_error(409, "the latest update of the feed is no address"));
+      reply(
+        {200, "text/plain; charset=utf-8", update.content, {{"ETag", fmt::format("\"{}\"", update.number)}}});
+    };
+    post(service->feeds, chunks::want_latest{feed, {service->links.caller, or_refuse(reply, found)}, true});
+  }
+
+  /// A link or a name without its extension may have led to a blocked path.
+  http_response file_at(const place& file) const {
+    return gateway->lists.blocks(site, file.path) ? http_error(410, blocked_text) : content_at(of, file);
+  }
+
+  /// A name with a dot may be that of a user, as in /users/j.doe, but also that of a missing download.
   bool may_be_page() const {
     const auto bare = path.substr(0, path.find_last_not_of('/') + 1);
-    return media_type_of(bare.substr(bare.rfind('/') + 1)) == unknown_media_type;
+    const auto name = bare.substr(bare.rfind('/') + 1);
+    return !path.starts_with("/.well-known/") && media_type_of(name) == unknown_media_type &&
+           (takes_html || !name.contains('.'));
   }
 
   /// Serves PATH.html if the site has that file. A request for PATH/ is redirected to PATH, as the page's
@@ -102,25 +149,25 @@ private:
   void serve_page_or(const std::string& root, const std::function<void()>& otherwise) const {
     const bool has_slash = path.ends_with('/');
     const auto bare = path.substr(0, path.size() - (has_slash ? 1 : 0));
-    if (bare.empty() || bare.ends_with('/') || (has_slash && without_slash.empty()) || !may_be_page())
+    if (bare.empty() || bare.ends_with('/') || (has_slash && without_slash.empty()))
       return otherwise();
     of.resolve(root + bare + ".html", [=, *this](const expected<place, folder_problem>& page) {
       if (page ? page->found.is_folder() : page.error().is_absent)
         return otherwise();
       or_refuse(reply, [&](const place& file) {
-        reply(has_slash ? redirect_to(without_slash) : content_at(of, file));
+        reply(has_slash ? redirect_to(without_slash) : file_at(file));
       })(page);
     });
   }
 
   void serve_place(const std::string& root, const place& at) const {
     if (!at.found.is_folder())
-      return reply(content_at(of, at));
+      return reply(file_at(at));
     if (!path.ends_with('/'))
       return serve_page_or(root, [*this] { reply(redirect_to(with_slash)); });
     of.resolve_in(at, "index.html", [=, *this](const expected<place, folder_problem>& index) {
       if (index ? !index->found.is_folder() : !index.error().is_absent)
-        return or_refuse(reply, [this](const place& file) { reply(content_at(of, file)); })(index);
+        return or_refuse(reply, [this](const place& file) { reply(file_at(file)); })(index);
       serve_page_or(root, [*this, at] {
         of.list_part(at, 0, folder_rows_max, or_refuse(reply, [*this, at](const listing_part& first) {
                        reply(folder_page(at, first));
@@ -148,8 +195,9 @@ private:
       if (at ? at->found.is_folder() : at.error().is_absent)
         return serve_in_place(root, left, why);
       or_refuse(reply, [&](const place& page) {
-        auto answer = content_at(of, page);
-        answer.status = next.status;
+        auto answer = file_at(page);
+        answer.status = answer.status == 200 ? next.status : answer.status;
+        set_header(answer, "Vary", "Accept");
         reply(std::move(answer));
       })(at);
     });
@@ -181,9 +229,10 @@ bool is_navigation(const http_request& asked) {
   return asked.header("sec-fetch-mode") == "navigate" || asked.header("upgrade-insecure-requests") == "1";
 }
 
-void serve_site(const tree& of, const site_lists& lists, const http_request& asked,
+void serve_site(const tree& of, const std::shared_ptr<gateway_state>& gateway, const http_request& asked,
                 const http_reply& client) {
-  const auto host = asked_host::of(asked.header("host"), lists);
+  const auto& lists = gateway->lists;
+  const auto host = asked_host::of(asked.header("host"), lists, names_proxy(asked));
   const auto path = host.site ? *host.site + path_in(asked) : path_in(asked).substr(1);
   const auto site = path.substr(0, path.find('/'));
   const http_reply reply = [client, host,
@@ -208,14 +257,21 @@ void serve_site(const tree& of, const site_lists& lists, const http_request& ask
     return reply(http_error(404,
                             "open /ADDRESS/PATH or /feed:ID/PATH (a site with absolute links needs a host of "
                             "its own: open it on localhost)"));
+  if (lists.blocks(*name, path.substr(site.size())))
+    return reply(http_error(410, blocked_text));
   const auto bare = raw.substr(0, raw.find_last_not_of('/') + 1);
   const auto last_name = bare.substr(bare.rfind('/') + 1);
   const visit wanted{of,
+                     gateway,
+                     *name,
                      path.substr(site.size()),
                      host.site.has_value(),
                      "./" + last_name + "/" + asked.raw_query,
                      raw.ends_with('/') ? "../" + last_name + asked.raw_query : "",
-                     reply};
+                     reply,
+                     browser::of(asked),
+                     is_navigation(asked),
+                     asked.header("accept").contains("text/html")};
   when_admitted(of, lists, asked, *name, reply, [wanted, name] {
     name->is_feed ? wanted.serve_feed(name->address.hash) : wanted.serve(name->text());
   });
@@ -225,7 +281,8 @@ void serve_site(const tree& of, const site_lists& lists, const http_request& ask
 
 expected<http_handler, explained> gateway_handler(const tree& of, const gateway_rules& rules) {
   return site_lists::of(rules).map([&](const site_lists& lists) -> http_handler {
-    return std::bind_front(serve_site, of.paying(0).evicting().blocking(lists.blocked), lists);
+    return std::bind_front(serve_site, of.paying(0).evicting().blocking(lists.blocked),
+                           std::make_shared<gateway_state>(lists));
   });
 }
 

@@ -183,6 +183,8 @@ struct directory_scan {
   }
 
   void check_links() {
+    if (!std::ranges::contains(lines, entry_kind::link, &scanned::kind))
+      return;
     link_map entries;
     std::filesystem::path folder;
     for (const auto& line : lines) {
@@ -319,6 +321,8 @@ pack_of_directory(const std::filesystem::path& directory, store_kind, const dire
   }
   if (options.is_site && scan.problems == 0)
     scan.check_links();
+  if (options.is_site && scan.problems == 0 && std::ranges::none_of(scan.lines, &scanned::size))
+    return unexpected(explained{"the folder is empty: it has no file with any content"});
   if (scan.problems > directory_scan::told_max)
     scan.told += fmt::format("\n  and {} more", scan.problems - directory_scan::told_max);
   if (scan.has_secrets)

@@ -2,10 +2,26 @@
 #include "actors/folders/private_interface.hpp"
 #include "messages/types/fetched_body.hpp"
 
+#include <atomic>
+
 namespace troupe::folders {
 namespace {
 
 using body_piece = expected<std::string, explained>;
+
+/// Gives `needs_more` one piece after the other, until it returns false. A body that answers at once does not
+/// make the stack grow.
+void read_while(const std::shared_ptr<http_body>& from,
+                const std::function<bool(const body_piece&)>& needs_more) {
+  for (bool goes_on = true; goes_on;) {
+    const auto is_second = std::make_shared<std::atomic<bool>>(); // Whoever comes second asks again.
+    from->next([from, needs_more, is_second](const body_piece& piece) {
+      if (needs_more(piece) && is_second->exchange(true))
+        read_while(from, needs_more);
+    });
+    goes_on = is_second->exchange(true);
+  }
+}
 
 class sealed_body final : public http_body, public std::enable_shared_from_this<sealed_body> {
 public:
@@ -15,9 +31,12 @@ public:
   void next(taker take) override {
     if (writer_->has_ended())
       return take("");
-    content_->next([self = shared_from_this(), take = std::move(take)](const body_piece& plain) {
+    read_while(content_, [self = shared_from_this(), take = std::move(take)](const body_piece& plain) {
       auto sealed = plain.and_then([&](const std::string& piece) { return self->writer_->write(piece); });
-      sealed && sealed->empty() ? self->next(take) : take(std::move(sealed));
+      if (sealed && sealed->empty())
+        return true;
+      take(std::move(sealed));
+      return false;
     });
   }
 
@@ -34,13 +53,14 @@ public:
   void next(taker take) override {
     if (opener_.is_complete())
       return take("");
-    sealed_->next([self = shared_from_this(), take = std::move(take)](const body_piece& sealed) {
-      if (sealed && sealed->empty())
-        return take(unexpected(explained{"the file ends too early"}));
-      const auto plain = sealed.and_then([&](const std::string& piece) { return self->opener_.add(piece); });
+    read_while(sealed_, [self = shared_from_this(), take = std::move(take)](const body_piece& sealed) {
+      const auto plain = sealed.and_then([&](const std::string& piece) {
+        return piece.empty() ? unexpected(explained{"the file ends too early"}) : self->opener_.add(piece);
+      });
       if (plain && plain->empty())
-        return self->next(take);
+        return true;
       take(plain.map([](std::string_view piece) { return std::string{piece}; }));
+      return false;
     });
   }
   bool is_worth_retrying() const override {
@@ -78,8 +98,9 @@ void private_files::store(std::shared_ptr<http_body> content, const std::shared_
   if (options.store == store_kind::overlay)
     tree_.overlay().put_with(body, {options.parity, false, options.version_of},
                              chunks::files::answer<digest>{tell});
-  else if (options.parity > 0)
-    tell(expected<digest, folder_problem>{unexpected(folder_problem{400, "only the overlay has parity"})});
+  else if (options.parity > 0 || !options.version_of.empty())
+    tell(expected<digest, folder_problem>{
+      unexpected(folder_problem{400, "only the overlay has parity and versions"})});
   else
     tree_.block_store().put(body, "", "", blocks::files::answer<blocks::content_id>{[tell](const auto& id) {
                               tell(id.map(&blocks::content_id::hash));

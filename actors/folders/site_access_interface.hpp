@@ -8,6 +8,8 @@
 
 namespace troupe::folders {
 
+/// Whether a header shows that a proxy has passed the request on.
+bool names_proxy(const http_request& asked);
 /// Calls `then` if the client may have the site, and otherwise answers with a refusal. It asks no peer.
 void when_admitted(const tree& of, const site_lists& lists, const http_request& asked, const site_name& site,
                    const http_reply& reply, const std::function<void()>& then);

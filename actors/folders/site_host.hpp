@@ -42,15 +42,20 @@ struct asked_host {
   std::optional<std::string> site = std::nullopt; ///< It is the host of this site.
   bool is_chosen = false;                         ///< The operator has given it to that site.
 
-  static asked_host of(std::string_view header, const site_lists& lists) {
+  /// Behind a proxy, `localhost` is not the visitor's machine, so a visitor cannot be sent to a host below
+  /// it.
+  static asked_host of(std::string_view header, const site_lists& lists, bool is_proxied) {
     const auto colon = std::min(header.find(':'), header.size());
     if (header.find_first_not_of("0123456789", colon + 1) != std::string_view::npos)
       return {};
-    const auto host = typed::lower_case(header.substr(0, colon));
+    auto host = typed::lower_case(header.substr(0, colon));
+    if (host.ends_with('.'))
+      host.pop_back();
     if (const auto chosen = lists.by_host.find(host); chosen != lists.by_host.end())
       return {false, chosen->second, true};
     const auto is_base = [&](std::string_view name) {
-      return name == "localhost" || (!lists.domain.empty() && name == typed::lower_case(lists.domain));
+      return (name == "localhost" && !is_proxied) ||
+             (!lists.domain.empty() && name == typed::lower_case(lists.domain));
     };
     const auto dot = host.find('.');
     if (dot == std::string::npos || !is_base(host.substr(dot + 1)))

@@ -20,6 +20,13 @@ std::optional<site_name> site_in(std::string_view entry) {
   return site_name::parse(text.substr(0, text.find_last_not_of('/') + 1));
 }
 
+std::string between_slashes(std::string_view path) {
+  std::string names = "/";
+  for (auto next = split_path(path); !next.first.empty(); next = split_path(next.second))
+    names += next.first + "/";
+  return names;
+}
+
 bool is_host_name(std::string_view name) {
   return name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-.") == std::string_view::npos &&
          !name.empty() && !name.starts_with('.') && !name.ends_with('.');
@@ -39,6 +46,12 @@ std::string site_name::text() const {
   return std::string{is_feed ? feed_prefix : ""} + address.text();
 }
 
+bool site_lists::blocks(const site_name& site, std::string_view path) const {
+  const auto [first, end] = blocked_paths.equal_range(site.text());
+  return std::any_of(first, end,
+                     [&](const auto& one) { return between_slashes(path).starts_with(one.second); });
+}
+
 expected<site_lists, explained> site_lists::of(const gateway_rules& rules) {
   site_lists made{rules.domain, rules.serves_all};
   for (const std::string_view entry : rules.sites) {
@@ -56,12 +69,14 @@ expected<site_lists, explained> site_lists::of(const gateway_rules& rules) {
       return bad_entry("gateway_sites", entry, "has a domain that another site has already");
   }
   for (const auto& entry : rules.blocked) {
-    const auto site = site_in(entry);
+    const auto [start, path] = split_path(typed::trimmed(entry));
+    const auto site = site_name::parse(start);
     if (!site)
-      return bad_entry(
-        "gateway_blocked", entry,
-        "is not ADDRESS or feed:ID (`troupe ls --json ADDRESS` tells the addresses of entries)");
-    made.blocked.insert(site->address.hash);
+      return bad_entry("gateway_blocked", entry, "is not ADDRESS or feed:ID, with or without a /PATH");
+    if (between_slashes(path) == "/")
+      made.blocked.insert(site->address.hash);
+    else
+      made.blocked_paths.emplace(site->text(), between_slashes(path));
   }
   return made;
 }

@@ -25,6 +25,11 @@ struct site_lists {
   std::set<std::string> listed = {};                            ///< as site_name::text() writes them
   std::map<std::string, std::string, std::less<>> by_host = {}; ///< The hosts are in lower case.
   std::set<digest> blocked = {};
+  /// By the text of the site. Each path has a slash before each name, and one at its end.
+  std::multimap<std::string, std::string> blocked_paths = {};
+
+  /// Whether a blocked path of the site leads to or through this one.
+  bool blocks(const site_name& site, std::string_view path) const;
 
   static expected<site_lists, explained> of(const gateway_rules& rules);
 };

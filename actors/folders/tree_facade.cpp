@@ -142,12 +142,16 @@ void tree::open(const file_address& root, const std::string& path, answer<place>
   if (is_blocked(root.hash))
     return done(unexpected(folder_problem{410, blocked_text}));
   measure({root, {.hash = root.hash}}, or_fail(done, [*this, path, done](const place& measured) {
-            sniff_folder(source_of(measured.root), measured.root.hash, measured.found.size,
-                         or_fail(done, [=, *this](bool is_folder) {
-                           auto start = measured;
-                           start.found.kind = is_folder ? entry_kind::folder : entry_kind::file;
-                           resolve_in(start, path, done);
-                         }));
+            const auto go_on = [=, *this](bool is_folder) {
+              auto start = measured;
+              start.found.kind = is_folder ? entry_kind::folder : entry_kind::file;
+              resolve_in(start, path, done);
+            };
+            // Each search of a listing begins with the same page, and only listings have pages.
+            const auto size = measured.found.size;
+            if (pages_->find({measured.root.hash, size, page_search{"", size}.page()}))
+              return go_on(true);
+            sniff_folder(source_of(measured.root), measured.root.hash, size, or_fail(done, go_on));
           }));
 }
 
@@ -200,7 +204,7 @@ void tree::walk(path_walk at, const answer<place>& done) const {
 void tree::search(const place& folder, const page_search& open, const answer<entry>& done) const {
   if (open.is_over())
     return done(absent(open.why_absent()));
-  read_page(folder, open.page(), or_fail(done, [=, *this](const page_cache::page_ptr& page) {
+  read_page(folder, open.page(), or_fail(done, [=, *this](const page_cache::value_ptr& page) {
               auto narrowed = open;
               const auto found = narrowed.take(*page, folder.root.store);
               if (!found)
@@ -210,8 +214,8 @@ void tree::search(const place& folder, const page_search& open, const answer<ent
 }
 
 void tree::read_page(const place& folder, std::uint64_t number,
-                     const answer<page_cache::page_ptr>& done) const {
-  const page_cache::key key{folder.found.hash, folder.found.size, number};
+                     const answer<page_cache::value_ptr>& done) const {
+  const std::tuple key{folder.found.hash, folder.found.size, number};
   if (auto known = pages_->find(key))
     return done(std::move(known));
   make_room(folder, [=, *this] {
@@ -226,7 +230,7 @@ void tree::read_page(const place& folder, std::uint64_t number,
         return done(malformed(parsed.error()));
       const auto page = std::make_shared<const listing_page>(*std::move(parsed));
       if (folder.found.size > listing_page::stretch)
-        pages_->add(key, page);
+        pages_->set(key, page);
       done(page);
     });
   });

@@ -9,7 +9,7 @@ namespace {
 /// ADDRESS/PATH#KEY is the usual order in a URL.
 bool has_key_behind_path(std::string_view text) {
   return text.contains('#') && text.find('/') < text.find('#') &&
-         shared_key::parse(text.substr(text.rfind('#') + 1));
+         shared_key::parse(typed::trimmed(text.substr(text.rfind('#') + 1)));
 }
 
 } // namespace
@@ -18,8 +18,9 @@ expected<private_address, explained> private_address::parse(std::string_view tex
   if (has_key_behind_path(text)) {
     const auto slash = text.find('/');
     const auto sign = text.rfind('#');
-    return parse(
-      std::string{text.substr(0, slash)}.append(text.substr(sign)).append(text.substr(slash, sign - slash)));
+    return parse(std::string{text.substr(0, slash)}
+                   .append(typed::trimmed(text.substr(sign)))
+                   .append(text.substr(slash, sign - slash)));
   }
   const auto root = typed::trimmed(text.substr(0, text.find('/')));
   const auto sign = root.find('#');
@@ -34,16 +35,6 @@ expected<private_address, explained> private_address::parse(std::string_view tex
 
 bool is_private(std::string_view address) {
   return address.substr(0, address.find('/')).contains('#') || has_key_behind_path(address);
-}
-
-bool has_private_address(std::string_view text) {
-  constexpr std::size_t hex_size = 64;
-  const auto blocks_size = file_address{}.text().size();
-  for (auto sign = text.find('#'); sign != std::string_view::npos; sign = text.find('#', sign + 1))
-    for (const auto size : {hex_size, blocks_size})
-      if (sign >= size && private_address::parse(text.substr(sign - size, size + 1 + hex_size)))
-        return true;
-  return false;
 }
 
 } // namespace troupe::folders

@@ -20,7 +20,5 @@ struct private_address {
 
 /// Whether the text is meant as a private address.
 bool is_private(std::string_view address);
-/// Whether a private address occurs anywhere in the text.
-bool has_private_address(std::string_view text);
 
 } // namespace troupe::folders

@@ -53,7 +53,8 @@ expected<gateway, explained> gateway::start(const service_host& on, const option
     (*handler->serve.load())(asked, std::move(reply));
   };
   auto server = transport::http_server::listen(at->host, at->port, serve, limits,
-                                               std::make_shared<transport::http_counters>(), {*certificate});
+                                               std::make_shared<transport::http_counters>(),
+                                               {.certificate = *certificate, .tells_users = true});
   if (!server)
     return unexpected(explained{"the gateway: " + server.error().text});
   at->port = (*server)->port();

@@ -7,6 +7,9 @@ const patience_ms = 20_000; // a snapshot of slow nodes takes a while
 /** The node did not answer, in contrast to an answer that is an error. */
 export class no_answer extends Error {}
 
+/** What follows the address of a private file, also if it is mistyped or cut off. No node may see it. */
+export const private_key = /(?<=(?:[\da-f]{64}|zDv).*)(?:#|%23)[\da-f]{48,}/i;
+
 export const has_token = () => sessionStorage.getItem(token_name) !== null;
 
 let entered; // a promise while the user is asked for the token
@@ -33,6 +36,8 @@ function ask_for_token() {
 
 /** A request to /api/v1/PATH, with the options of fetch. Asks the user for the token when the node wants one. */
 export async function request(path, options = {}, send = fetch) {
+  if (private_key.test(path))
+    throw new Error('this file is private. Its key stays out of the node, so read it with "troupe get"');
   for (;;) {
     const token = sessionStorage.getItem(token_name);
     let answer;

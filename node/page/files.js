@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The files of this node. The user adds some by choosing or dropping them, gets others by their address, and deletes them.
 // downloads.js shows what comes from peers, and folder.js what is in a folder.
-import {load, load_if_there} from "./api.js";
+import {load, load_if_there, private_key} from "./api.js";
 import * as downloads from "./downloads.js";
 import {button, make, redraw, search_form} from "./elements.js";
 import * as folder from "./folder.js";
@@ -32,7 +32,9 @@ const link_to = ({cid, name}) => link_to_file(`blocks/${cid}`, name || cid, name
 const link_to_stored = (address, name) => folder.link_to_folder([address], name || `folder ..${address.slice(-6)}`);
 
 async function remove(path, shown) {
-  if (!confirm(`Delete ${shown} from this node? Others that have it keep it.`))
+  const question = path.startsWith("chunks/") ? "from the network? Other nodes drop their copies, unless somebody else keeps it."
+    : "from this node? Others that have it keep it.";
+  if (!confirm(`Delete ${shown} ${question}`))
     return;
   tell(`Deleting ${shown}..`);
   try {
@@ -74,7 +76,7 @@ function draw(all) {
   space.textContent = `${size_text(all.used)} of ${size_text(all.quota)} used`;
   downloads.draw(all.downloads, link_to);
   redraw(list, [files, coming.size], () => files.length ? table(["Name", "Size", "Stored"], files.map(block_row))
-    : !coming.size && make("p", {class: "soft"}, "No file yet. Drop one here, or type ", make("code", {}, "troupe put FILE"), "."));
+    : !coming.size && make("p", {class: "soft"}, "No file in the block store yet. Drop one here, or type ", make("code", {}, "troupe put FILE"), "."));
 }
 
 function enable_buttons() {
@@ -136,9 +138,9 @@ folder_choice.addEventListener("change", async () => {
   folder_choice.value = "";
 });
 document.getElementById("files-browse").addEventListener("click",
-  () => get.reportValidity() && folder.browse(get.querySelector("input").value.trim().replace(folder.private_key, "")));
+  () => get.reportValidity() && folder.browse(get.querySelector("input").value.trim().replace(private_key, "")));
 search_form(get, document.getElementById("files-found"), async address => {
-  if (folder.private_key.test(address))
+  if (private_key.test(address))
     return ["This file is private. Its key stays out of the node, so read it with ", make("code", {}, "troupe get"), "."];
   if (/^feed:|\//.test(address)) {
     folder.browse(address);

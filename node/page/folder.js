@@ -5,7 +5,6 @@ import {arrow_keys, make} from "./elements.js";
 import {count_text, size_text} from "./text.js";
 import {link_to_file, request_ok, teller} from "./transfer.js";
 
-export const private_key = /#[\da-f]{64}/i;
 const page_size = 200; // rows; an answer can have 400,000 entries
 
 const at = name => document.getElementById(`folder-${name}`);

@@ -61,6 +61,9 @@ export async function add_folder(name, folder) {
     outcome.append(make("p", {}, link_to_folder([address], name), " has the address ", make("code", {class: "address"}, address)),
       make("p", {class: "soft"}, `Browsers may leave out links${folder instanceof Map ? " and empty folders" : ""}, `,
         "and do not tell which files are programs."));
+    if (query)
+      outcome.append(make("p", {}, "This node has the folder. Keep it running until ", make("a", {href: "#/chunks"}, "Chunks"),
+        " shows that other nodes have their copies."));
     if (hidden.length) {
       const more = hidden.length > problems_max ? ` and ${count_text(hidden.length - problems_max)} more` : "";
       outcome.append(make("p", {}, `Hidden entries are left out: ${hidden.slice(0, problems_max).join(", ")}${more}. `,

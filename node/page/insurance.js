@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // What this node answers for, the cheats that it knows, and challenges of insured files (docs/guides/files.md).
-import {load_if_there} from "./api.js";
+import {load_if_there, private_key} from "./api.js";
 import {make, redraw, tile} from "./elements.js";
 import {run_job} from "./job.js";
 import {refresh_now} from "./live.js";
@@ -52,8 +52,8 @@ at("form").addEventListener("submit", async event => {
   hide_verdict();
   tell("Asking the insurers..");
   try {
-    const verdict = await run_job(`insurance/challenges?sample=${sample}&follow=${field("follow").checked}`, field("policy").value,
-      running.signal, ({checked}) => tell(`Asking the insurers: ${several(checked, "chunk")} so far..`));
+    const verdict = await run_job(`insurance/challenges?sample=${sample}&follow=${field("follow").checked}`,
+      field("policy").value.replace(private_key, ""), running.signal, ({checked}) => tell(`Asking the insurers: ${several(checked, "chunk")} so far..`));
     tell("");
     show_verdict(verdict, sample > 0);
   } catch (error) {

@@ -101,6 +101,25 @@ class Gateway(WithNodes):
         expect(ask(self.gateway, feed + "/", known)[:2], (200, b"<p>new"))
         expect(self.get("/").body, b"<p>home")
 
+    def test_the_parts_of_a_page_come_from_its_version(self) -> None:
+        def publish(name: str, files: dict[str, bytes]) -> str:
+            address = output(self.publisher, "put", self.folder(name, {"index.html": b"", **files}), *self.store)
+            return "/feed:" + report(self.publisher, "feed", "put", "site", address)["id"]
+
+        feed = publish("old", {"app.js": b"old"})
+        opens, sandboxed = {"Sec-Fetch-Mode": "navigate"}, {"User-Agent": "in a sandbox"}
+        host = {"Host": ask(self.gateway, feed + "/", opens | {"Host": "localhost"}).headers["Location"].strip("/")}
+        cookie = {"Cookie": ask(self.gateway, "/", opens | host).headers["Set-Cookie"].split(";")[0]}
+        self.assertNotIn("Set-Cookie", ask(self.gateway, feed + "/", opens | sandboxed).headers)
+        publish("new", {"app.js": b"new", "added.js": b"added"})
+        ask(self.gateway, "/", opens | host)  # Another visitor has the same address and browser.
+        expect(ask(self.gateway, "/app.js", host | cookie).body, b"old")
+        expect(ask(self.gateway, "/added.js", host | cookie).body, b"added")
+        expect(ask(self.gateway, feed + "/app.js", sandboxed).body, b"old")
+        expect(ask(self.gateway, feed + "/app.js").body, b"new")
+        ask(self.gateway, feed + "/", opens | sandboxed)
+        expect(ask(self.gateway, feed + "/app.js", sandboxed).body, b"new")
+
     def test_empty_and_named_files_have_their_types(self) -> None:
         expect(self.get("/empty.txt").headers.get_all("Content-Type"), ["text/plain; charset=utf-8"])
         named = output(self.publisher, "put", "--name", "logo.svg", typed=b"<svg/>")

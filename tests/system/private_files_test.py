@@ -49,6 +49,8 @@ class Private(WithNodes):
         target = self.folder("target", {})
         command(self.storer, "get", address, "-o", target)
         expect((target / self.file.name).read_bytes(), TEXT)
+        expect((target / self.file.name).stat().st_mode & 0o077, 0)
+        self.assertIn(b"private key", command(self.owner, "put", typed=address.encode(), code=1).stderr)
 
     def test_pipes_empty_files_and_keys_can_be_private(self):
         for data in (b"", noise(3 * MIB), b"-----BEGIN OPENSSH PRIVATE KEY-----\n" + b"b3Bl" * 40):
@@ -94,6 +96,15 @@ class Private(WithNodes):
 
     def test_a_feed_refuses_the_key(self):
         self.assertIn("would become public", refusal(self.owner, "feed", "put", "news", f"see {self.put(self.file)}."))
+        stored, key = self.put(self.file).split("#")
+        self.assertIn("would become public", refusal(self.owner, "feed", "put", "news", f"{stored}/a.txt#{key}"))
+
+    def test_a_mistyped_address_keeps_its_key_from_the_node_and_the_terminal(self):
+        stored, key = self.put(self.file).split("#")
+        for words in (("get", f"{stored}/a#{key[1:]}"), ("feed", "get", f"{stored}#{key}")):
+            self.assertIn("which no node may see", refusal(self.owner, *words))
+        for words in (("get", f"{stored}%23{key}"), ("challenge", f"{stored}#{key}")):
+            self.assertNotIn(key, refusal(self.owner, *words))
 
 
 class OverlayPrivate(Private):

@@ -5,9 +5,11 @@ from __future__ import annotations
 
 import http.client
 import json
+import os
 import signal
 import ssl
 import subprocess
+import unittest
 from contextlib import closing
 
 from gateway_test import ask
@@ -65,12 +67,22 @@ class PublicGateway(WithNodes):
             expect(self.status(f"/{site}/"), 403)
         own = report(self.server, "publish", self.folder("own", {"index.html": b"own"}), "home")
         expect([self.status(f"/{site}/") for site in (own["address"], own["link"].split("/")[3])], [200, 200])
+        command(self.server, "rm", own["link"].split("/")[3])
+        expect([self.status(f"/{site}/") for site in (own["address"], own["link"].split("/")[3])], [403, 403])
+
+    @unittest.skipUnless(os.getuid() == 0, "only root can act as another user")
+    def test_a_proxy_of_another_user_is_a_visitor(self) -> None:
+        self.start_server()
+        url = f"http://{self.gateway}/{output(self.publisher, 'put', self.site)}/"
+        words = ["curl", "-s", "-o", "/dev/null", "-w", "%{http_code}", url]
+        for user, status in (("root", b"200"), ("nobody", b"403")):
+            expect(subprocess.run(words, user=user, capture_output=True, check=True).stdout, status)
 
     def test_a_listed_site_has_its_own_domain(self) -> None:
         feed = report(self.publisher, "publish", self.site, "home", "--copies", "0")["link"]
         address = output(self.publisher, "put", self.folder("other", {"index.html": b"other"}))
         self.start_server(sites=[f"WWW.Example.org = {feed}/", f"fixed.example={address}"])
-        expect(ask(self.gateway, "/bad/page", {"Host": "www.example.org:8080"})[:2], (200, b"bad"))
+        expect(ask(self.gateway, "/bad/page", {"Host": "www.example.org.:8080"})[:2], (200, b"bad"))
         expect(self.status(f"/{feed}/"), 200)
         unlisted = output(self.publisher, "put", self.site)
         expect(self.status(f"/{unlisted}/", {"Host": "localhost"}), 403)
@@ -88,9 +100,11 @@ class PublicGateway(WithNodes):
         self.reload(blocked=[bad])
         eventually(lambda: expect([self.status(path, {}) for path in paths], [410] * 4))
         expect(self.status(f"/{feed}/", {}), 200)
+        self.reload(blocked=[f"{feed}/bad/", f"{root}//bad/page.html"])
+        eventually(lambda: expect([self.status(path, {}) for path in paths], [200, 410, 410, 410]))
         self.reload(blocked=["nonsense"])
         self.server.wait_for_line("(nothing is changed: node.gateway_blocked)")
-        expect(self.status(paths[0], {}), 410)
+        expect(self.status(paths[1], {}), 410)
         for blocked, statuses in ((feed, [410, 200]), (root, [410, 410])):
             self.reload(blocked=[blocked])
             eventually(lambda wanted=statuses: expect([self.status(f"/{site}/", {}) for site in (feed, root)], wanted))
@@ -113,7 +127,7 @@ class PublicGateway(WithNodes):
             ({"sites": ["www.example.org"]}, "is not ADDRESS, feed:ID or DOMAIN=feed:ID"),
             ({"sites": [f"https://example.org={site}"]}, "must have only a domain"),
             ({"sites": [f"a.example={site}", "a.example=" + "2" * 64]}, "another site has already"),
-            ({"blocked": [f"{site}/page.html"]}, "troupe ls"),
+            ({"blocked": ["/page.html"]}, "is not ADDRESS or feed:ID"),
             ({"certificate": "gone.pem", "key": "gone.key"}, "gone.pem"),
         ]
         for settings, why in mistakes:

@@ -131,7 +131,9 @@ class Sites(WithNodes):
         address = output(self.publisher, "put", source)
         host = self.host_of(address)
         for path, page in (("/users/j.doe", b"home"), ("/about", b"about"), ("/docs/", b"about")):
-            expect(ask(self.gateway, path, host)[:2], (200, page))
+            expect(ask(self.gateway, path, host | {"Accept": "text/html,*/*"})[:2], (200, page))
+        for path, status in (("/users/7", 200), ("/setup.exe", 404), ("/.well-known/acme-challenge/x", 404)):
+            expect(ask(self.gateway, path, host).status, status)
         expect((ask(self.gateway, "/gone.js", host).status, ask(self.gateway, f"/{address}/users").status), (404, 404))
         host = self.host_of(output(self.publisher, "put", self.folder("site", {"404.html": b"sorry"})))
         for path in ("/users/j.doe", "/gone.js"):
@@ -140,6 +142,7 @@ class Sites(WithNodes):
     def test_a_page_wins_over_a_folder_of_its_name_and_a_query_stays_as_it_is(self) -> None:
         self.start_gateway()
         pages = ("index.html", "about.html", "blog.html", "blog/first.html", "docs.html", "docs/index.html", "a/b.html")
+        pages += ("next.js.html",)
         address = output(self.publisher, "put", self.folder("site", {name: name.encode() for name in pages}))
         query = "?a=%7e+b&c=&&d=/e;f"
         for start, host in ((f"/{address}", {}), ("", self.host_of(address))):
@@ -148,6 +151,9 @@ class Sites(WithNodes):
             for path, target in (("/about/", "../about"), ("/blog/", "../blog"), ("/a", "./a/")):
                 expect(ask(self.gateway, start + path + query, host).headers["Location"], target + query)
         expect(ask(self.gateway, f"/{address}/about%2F").status, 404)
+        expect(ask(self.gateway, f"/{address}/next.js").body, b"next.js.html")
+        proxied = {"Host": "localhost", "X-Forwarded-For": "192.0.2.1"}
+        expect(ask(self.gateway, f"/{address}/", proxied | NAVIGATION).status, 200)
         moved = ask(self.gateway, f"/{address}/{query}", {"Host": "localhost"} | NAVIGATION)
         self.assertTrue(moved.headers["Location"].endswith(f".localhost/{query}"))
 
@@ -161,7 +167,7 @@ class Sites(WithNodes):
         expect(content(self.server, told["link"]), b"<p>hello")
         expect([each["name"] for each in report(self.server, "ls", told["address"])["entries"]], ["my page.html"])
         expect(report(self.publisher, "stat", told["link"])["address"], told["address"])
-        command(self.publisher, "rm", told["link"])
+        command(self.publisher, "rm", told["link"] + "/")
         self.assertNotIn(told["address"], output(self.publisher, "ls"))
         command(self.publisher, "publish", source / ".env", "hidden")
 

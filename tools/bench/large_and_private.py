@@ -19,8 +19,8 @@ SMALL_FILES = 100
 REQUESTS = 500
 
 
-def put_folder(on: Node, files: int, store: str) -> str:
-    lines = (f"file 12 - {number:07}.html\n<p>{number:08}\n" for number in range(files))
+def put_folder(on: Node, files: int, store: str, tag: str = "p") -> str:
+    lines = (f"file 12 - {number:07}.html\n<{tag}>{number:08}\n" for number in range(files))
     connection = http.client.HTTPConnection(on.api)
     connection.request("POST", f"/api/v1/files?overlay={json.dumps(store == 'overlay')}", "".join(lines) + "end\n")
     return str(json.load(connection.getresponse())["address"])
@@ -37,12 +37,21 @@ def page_ms(on: Node, address: str, files: int) -> float:
     return 1000 * statistics.median(taken_s)
 
 
+def ls_and_rm(on: Node, store: str) -> Figures:
+    other = put_folder(on, 3, store, "b")
+    return {"ls_ms": 1000 * on.run("ls")[1], "rm_ms": 1000 * on.run("rm", other)[1]}
+
+
 def beside_folder(troupe: Path, files: int, store: str) -> Figures:
-    """One page of a folder with so many files, and `ls` and `rm` of another, tiny folder."""
+    """One page of a folder with so many files, and `ls` and `rm` of another, tiny folder, also after `unpin`."""
     with tempfile.TemporaryDirectory() as work, node(troupe, Path(work, "data")) as holder:
-        page = page_ms(holder, put_folder(holder, files, store), files)
-        other = put_folder(holder, 3, store)
-        return {"page_ms": page, "ls_ms": 1000 * holder.run("ls")[1], "rm_ms": 1000 * holder.run("rm", other)[1]}
+        address = put_folder(holder, files, store)
+        figures = {"page_ms": page_ms(holder, address, files)} | ls_and_rm(holder, store)
+        if store == "blocks":
+            holder.run("unpin", address)
+            figures["first_cached_ls_ms"] = 1000 * holder.run("ls")[1]
+            figures |= {f"cached_{name}": ms for name, ms in ls_and_rm(holder, store).items()}
+        return figures
 
 
 def medians(runs: list[Figures]) -> Figures:

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// `troupe feed put`, `get`, `follow` and `ls`, and the flags of `troupe publish`, through a running node.
+// `troupe feed put`, `get`, `follow` and `ls`, through a running node.
 #include "messages/codec/folder_listing.hpp"
 #include "messages/codec/hex.hpp"
-#include "messages/codec/private_address.hpp"
+#include "messages/codec/key_in_text.hpp"
 #include "messages/codec/typed_text.hpp"
 #include "messages/codec/utf8.hpp"
 #include "tools/cli/commands.hpp"
@@ -62,6 +62,11 @@ void warn_if_only_here(const api_options& options, const std::string& content) {
   const auto path = folders::path_in_update(content);
   const auto place = place_of(path ? path->substr(0, path->find('/')) : "");
   const auto answer = place ? ask_node(options, "GET", place->path + "/status") : unexpected(place.error());
+  if (place && place->in_overlay && !answer)
+    complain(
+      fmt::format("feed put: this node does not keep {0} as a file of its own, so it goes with the upload "
+                  "that has it (`troupe pin {0}` keeps it)",
+                  place->address));
   if (answer &&
       (!place->in_overlay || number_in(boost::json::parse(*answer).as_object(), "only_here").value_or(0) > 0))
     complain(
@@ -84,7 +89,7 @@ int put_update(const feed_options& options, const std::function<void(const boost
     return fail("feed put", content.error().text);
   if (content->empty()) // `troupe put .. | troupe feed put site` must not take a site away when put fails
     return usage_error("feed put", "the text is empty (has the command failed that should make it?)");
-  if (folders::has_private_address(*content)) // The node refuses it, too, but must not even see the key.
+  if (!folders::key_in(*content).empty()) // The node refuses it, too, but must not even see the key.
     return fail("feed put",
                 "the text has the address of a private file with its key, which would become public");
   const http_request request{
@@ -199,45 +204,6 @@ int run_feed_follow(const feed_options& options) {
       return fail("feed follow", answer ? refusal_at(options, request.path, *answer) : answer.error().text);
     pause(std::chrono::seconds{1});
   }
-}
-
-void add_publish(CLI::App& app, std::function<int()>& chosen) {
-  const auto options = std::make_shared<publish_options>();
-  options->in_overlay = true;
-  options->is_site = true;
-  auto* const publish = app.add_subcommand(
-    "publish", "put a folder on the network under a link that stays the same, and print the link");
-  add_api_options(*publish, *options);
-  publish->add_flag("--json", options->json, "print JSON only");
-  publish
-    ->add_option("folder", options->file,
-                 "a site, or any other folder or file; left out with --back and --versions")
-    ->type_name("DIR");
-  publish->add_option("topic", options->topic, "any name; the link follows from it and the node's key")
-    ->type_name("NAME");
-  add_content_options(*publish, *options);
-  auto* const keep =
-    publish
-      ->add_option("--keep", options->keep, "keep so many versions if they fit, with the new one. Default: 3")
-      ->type_name("N")
-      ->check(CLI::Range(1U, 1'000'000U));
-  const auto set_back = [options](const std::string& text) {
-    options->goes_back = true;
-    options->back_to = text == "true" ? 0 : typed::parse_number(text).value_or(0);
-    if (text != "true" && options->back_to == 0)
-      throw CLI::ValidationError{"must be a number that --versions shows"};
-  };
-  auto* const back =
-    publish->add_flag("--back")
-      ->description("move the link back to the version before; --back=N: to the version with this number")
-      ->each(set_back)
-      ->excludes(keep);
-  publish
-    ->add_flag("--versions", options->lists_versions,
-               "list the versions that the node keeps, the present one first")
-    ->excludes(back)
-    ->excludes(keep);
-  publish->callback([&chosen, options] { chosen = [options] { return run_publish(*options); }; });
 }
 
 } // namespace

@@ -329,7 +329,7 @@ int run_rm(const file_options& options) {
   if (place && place->in_overlay && pin_route_of_feed(options.cid))
     query = {{"feed", typed::lower_case(options.cid.substr(options.cid.find(':') + 1, 2 * sizeof(digest)))}};
   if (place && place->in_overlay && options.keeps_copies)
-    query = {{"keep_copies", "true"}};
+    query.emplace_back("keep_copies", "true");
   const auto removed =
     place.and_then([&](const file_place& at) { return ask_node(options, "DELETE", at.path, query); });
   const auto was_pinned = unpin_feed(options);
@@ -337,6 +337,12 @@ int run_rm(const file_options& options) {
     return fail("rm", was_pinned.error().text);
   if (*was_pinned && !removed)
     return fail("rm", "the feed is unpinned, but no file is deleted: " + removed.error().text);
+  if (removed && place->in_overlay && pin_route_of_feed(options.cid) &&
+      ask_node(options, "GET", place->path + "/status"))
+    complain(
+      fmt::format("rm: the feed still leads to {}, which this node keeps for another feed, or because it was "
+                  "put or pinned by that address",
+                  place->address));
   return print_answer("rm", removed, options.json, [](const json::object&) {});
 }
 

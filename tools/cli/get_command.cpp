@@ -351,6 +351,7 @@ int get_private(const file_options& options, const private_file& sealed) {
 
 int run_get(const file_options& options) {
   if (folders::is_private(options.cid)) {
+    ::umask(::umask(0) | S_IRWXG | S_IRWXO); // Other users of this machine must not read the content either.
     const auto sealed = private_file::open(options);
     return sealed ? get_private(options, *sealed) : fail("get", sealed.error().text);
   }

@@ -2,7 +2,9 @@
 #include "tools/cli/node_api.hpp"
 
 #include "actors/durable/http/json/exact_parser.hpp"
+#include "messages/codec/folder_listing.hpp"
 #include "messages/codec/hex.hpp"
+#include "messages/codec/key_in_text.hpp"
 #include "messages/codec/percent_encoding.hpp"
 #include "messages/codec/typed_text.hpp"
 #include "messages/codec/utf8.hpp"
@@ -150,7 +152,8 @@ expected<file_place, explained> resolve_place(const api_options& options, const 
   return ask_path(options, path).and_then([&](const std::string& told) -> expected<file_place, explained> {
     const auto about = json::parse(told).as_object();
     // A feed may lead to an entry of a folder, but the overlay keeps that folder as a whole.
-    if (const auto root = place_of(text_in(about, "root")); !path.contains('/') && root && root->in_overlay)
+    const bool has_names = !folders::split_path(folders::split_path(path).second).first.empty();
+    if (const auto root = place_of(text_in(about, "root")); !has_names && root && root->in_overlay)
       return root;
     if (about.at("address").is_null())
       return unexpected(explained{path + " is empty, so nothing of it is stored"});
@@ -164,6 +167,11 @@ expected<http_response, explained> transfer(const api_options& options, http_req
   const auto at = api_address_of(options);
   if (!at)
     return unexpected(explained{fmt::format("--api {}: {}", options.api, at.error().text)});
+  const auto is_below = [&](std::string_view route) { return request.path.starts_with(route); };
+  if (std::ranges::any_of(std::array{"/files/", "/feeds/", "/blocks/", "/chunks/"}, is_below) &&
+      !folders::key_in(request.path).empty())
+    return unexpected(explained{"the argument has a private key, which no node may see (give ADDRESS#KEY to "
+                                "`troupe get` as `troupe put --private` has printed it)"});
   if (options.max_price > 0 &&
       (request.path.starts_with("/blocks/zDv") || request.path.starts_with("/files/")))
     request.query.emplace_back("max_price", std::to_string(options.max_price));

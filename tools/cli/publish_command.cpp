@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/cli/publish_command.hpp"
 
+#include "messages/codec/typed_text.hpp"
 #include "messages/codec/utf8.hpp"
 #include "tools/cli/feed_update.hpp"
+#include "tools/cli/put_command.hpp"
 #include "tools/process/pause.hpp"
 
+#include <CLI/CLI.hpp>
 #include <boost/json.hpp>
 #include <fmt/format.h>
 
@@ -15,6 +18,14 @@ namespace troupe::cli {
 namespace {
 
 namespace json = boost::json;
+
+struct publish_options : content_options {
+  std::string topic;
+  unsigned keep = 0; ///< versions, with the new one; 0: as many as the last time
+  bool lists_versions = false;
+  bool goes_back = false;
+  std::uint64_t back_to = 0; ///< the number of a version; 0: the version before the present one
+};
 
 /// Returns the link to a feed on the node's gateway, or only feed:ID if the node has no gateway.
 std::string link_to(const api_options& options, const std::string& id) {
@@ -48,7 +59,7 @@ int move_link(const publish_options& options, const std::string& address, const 
 
 struct kept_version {
   std::string address;
-  std::uint64_t number; ///< of the update that leads to it, or 0
+  std::uint64_t number; ///< That of the update which has published it, or 0.
 };
 
 std::vector<kept_version> versions_in(const json::value& answer) {
@@ -62,40 +73,34 @@ expected<std::string, explained> ask_versions(const publish_options& options) {
   return ask_node(options, "GET", "/feeds/versions", {{"topic", options.topic}});
 }
 
-expected<std::string, explained> trim(const publish_options& options, std::size_t keep,
-                                      const std::string& spared, bool keeps_here) {
-  http_fields query{
-    {"topic", options.topic}, {"keep", std::to_string(keep)}, {"keep_here", keeps_here ? "true" : "false"}};
-  if (!spared.empty())
-    query.emplace_back("spare", spared);
+expected<std::string, explained> trim(const publish_options& options, http_fields query) {
+  query.emplace_back("topic", options.topic);
   return ask_node(options, "DELETE", "/feeds/versions", std::move(query));
 }
 
-/// Gives up the oldest versions, one at a time, while a node has no room for the new one. A peer can lie
-/// about its room, so on its word a version only loses its copies, and stays here.
+/// Ends the claims of the oldest versions, one at a time, while peers have no room for the new one. A peer
+/// can lie about its room, so these versions stay on this node.
 class room_maker {
 public:
-  explicit room_maker(const publish_options& options) : options_(&options) {}
+  /// `address` gets that of the new version, which a light node only tells once a full node has it.
+  room_maker(const publish_options& options, std::string& address) : options_(&options), address_(&address) {}
 
-  bool operator()(const std::string& new_address) {
+  bool operator()(const std::string& told) {
     const auto kept =
       ask_versions(*options_).map([](const auto& text) { return versions_in(json::parse(text)); });
     if (!kept)
       return false;
-    const auto linked = static_cast<std::size_t>(std::ranges::count_if(*kept, &kept_version::number));
-    // If this node has stored the new version, then its peers are the ones that lack room.
-    const bool is_stored_here = !new_address.empty() || linked < kept->size();
-    auto& keep = is_stored_here ? keep_on_peers_ : keep_here_;
-    keep = std::min(keep, linked);
-    if (keep <= 1 && ++idle_tries_ > idle_tries_max)
+    const auto unlinked = std::ranges::find(*kept, 0U, &kept_version::number);
+    if (told.empty() && unlinked == kept->end()) // This node is the one that lacks room.
       return false;
-    if (keep > 1 && !is_stored_here)
-      complain("publish: the oldest version is removed, as this node has no room for the new one");
-    keep -= keep > 1 ? 1U : 0U;
-    if (!trim(*options_, keep, new_address, is_stored_here))
+    *address_ = told.empty() ? unlinked->address : told;
+    keep_ = std::min(keep_, static_cast<std::size_t>(std::ranges::count_if(*kept, &kept_version::number)));
+    if (keep_ <= 1 && ++idle_tries_ > idle_tries_max)
       return false;
-    if (is_stored_here) // Other nodes need a moment to hear that a version has ended.
-      pause(std::chrono::seconds{2});
+    keep_ -= keep_ > 1 ? 1U : 0U;
+    if (!trim(*options_, {{"spare", *address_}, {"keep", std::to_string(keep_)}, {"keep_here", "true"}}))
+      return false;
+    pause(std::chrono::seconds{2}); // Other nodes need a moment to hear that a version has ended.
     return true;
   }
 
@@ -103,8 +108,8 @@ private:
   static constexpr int idle_tries_max = 2;
 
   const publish_options* options_;
-  std::size_t keep_here_ = SIZE_MAX;
-  std::size_t keep_on_peers_ = SIZE_MAX;
+  std::string* address_;
+  std::size_t keep_ = SIZE_MAX;
   int idle_tries_ = 0;
 };
 
@@ -115,7 +120,7 @@ int list_versions(const publish_options& options) {
   });
 }
 
-/// The versions are ordered by their latest updates, so a second call returns to where the first has begun.
+/// Of the versions that were published before the present one, it takes the one that was live last.
 int go_back(const publish_options& options) {
   const auto answer = ask_versions(options);
   if (!answer)
@@ -125,8 +130,10 @@ int go_back(const publish_options& options) {
   const auto latest = ask_node(options, "GET", route);
   if (!latest)
     return fail("publish", "nothing is published under this topic: " + latest.error().text);
-  const auto present = number_in(json::parse(*latest).as_object(), "number").value_or(0);
   const auto kept = versions_in(told);
+  const auto content = text_in(json::parse(*latest).as_object(), "content");
+  const bool is_first_live = !kept.empty() && content.starts_with(kept.front().address);
+  const auto present = is_first_live ? kept.front().number : UINT64_MAX;
   const auto wanted = std::ranges::find_if(kept, [&](const kept_version& one) {
     return options.back_to > 0 ? one.number == options.back_to : one.number > 0 && one.number < present;
   });
@@ -136,11 +143,16 @@ int go_back(const publish_options& options) {
   if (!update)
     return fail("publish", update.error().text);
   auto waiting = options;
-  waiting.make_room = room_maker{options};
+  auto address = wanted->address;
+  waiting.make_room = room_maker{options, address};
   if (const auto code = options.copies == 0U ? exit_ok : await_copies(waiting, wanted->address, 0);
       code != exit_ok)
     return code;
-  return move_link(options, wanted->address, json::value_to<std::string>(json::parse(*update).at("content")));
+  const auto moved =
+    move_link(options, wanted->address, json::value_to<std::string>(json::parse(*update).at("content")));
+  if (moved == exit_ok && !options.json)
+    complain(fmt::format("publish: the link leads to version {} again", wanted->number));
+  return moved;
 }
 
 int publish_version(const publish_options& given) {
@@ -149,16 +161,21 @@ int publish_version(const publish_options& given) {
     return fail("publish", printable(given.file) + " is empty");
   auto options = given;
   options.version_of = given.topic;
-  options.make_room = room_maker{given};
   std::string address;
+  options.make_room = room_maker{given, address};
   const auto stored =
     put_and_await(options, [&](const std::string& told, const std::string&) { address = told; });
   if (stored == exit_partial)
     complain(
       "publish: the link has not moved, as the new version lacks copies (connect a full node with room "
       "and publish again, or add --copies 0 to rely on this node alone)");
-  if (stored != exit_ok)
-    return stored;
+  const auto about = stored == exit_ok ? ask_path(options, address) : unexpected(explained{});
+  const bool is_empty = about && json::parse(*about).at("size") == 0;
+  if ((stored != exit_ok || is_empty) &&
+      !address.empty()) // If this fails, the next version removes this one.
+    static_cast<void>(trim(options, {{"abandon", address}}));
+  if (stored != exit_ok || is_empty)
+    return is_empty ? fail("publish", "the link has not moved, as the new version is empty") : stored;
   auto target = address;
   // The name of a single file gives it its type. The slash keeps a blank at the end of that name.
   if (std::error_code unknown; std::filesystem::is_regular_file(options.file, unknown))
@@ -166,12 +183,13 @@ int publish_version(const publish_options& given) {
   // Until other nodes have the update, their visitors need the old version.
   if (const auto moved = move_link(options, address, target); moved != exit_ok)
     return moved;
-  if (const auto dropped = trim(options, options.keep, address, false); !dropped)
+  http_fields query{{"spare", address}};
+  if (options.keep > 0)
+    query.append_range(http_fields{{"keep", std::to_string(options.keep)}, {"remember", "true"}});
+  if (const auto dropped = trim(options, query); !dropped)
     complain("publish: the old versions stay until the next time: " + dropped.error().text);
   return exit_ok;
 }
-
-} // namespace
 
 int run_publish(const publish_options& given) {
   auto options = given;
@@ -185,6 +203,48 @@ int run_publish(const publish_options& given) {
   if (takes_folder)
     return publish_version(options);
   return options.goes_back ? go_back(options) : list_versions(options);
+}
+
+} // namespace
+
+void add_publish(CLI::App& app, std::function<int()>& chosen) {
+  const auto options = std::make_shared<publish_options>();
+  options->in_overlay = true;
+  options->is_site = true;
+  auto* const publish = app.add_subcommand(
+    "publish", "put a folder on the network under a link that stays the same, and print the link");
+  add_api_options(*publish, *options);
+  publish->add_flag("--json", options->json, "print JSON only");
+  publish
+    ->add_option("folder", options->file,
+                 "a site, or any other folder or file; left out with --back and --versions")
+    ->type_name("DIR");
+  publish->add_option("topic", options->topic, "any name; the link follows from it and the node's key")
+    ->type_name("NAME");
+  add_content_options(*publish, *options);
+  auto* const keep =
+    publish
+      ->add_option("--keep", options->keep,
+                   "keep so many versions if they fit, with the new one. The topic remembers N. Default: 3")
+      ->type_name("N")
+      ->check(CLI::Range(1U, 1'000'000U));
+  const auto set_back = [options](const std::string& text) {
+    options->goes_back = true;
+    options->back_to = text == "true" ? 0 : typed::parse_number(text).value_or(0);
+    if (text != "true" && options->back_to == 0)
+      throw CLI::ValidationError{"must be a number that --versions shows"};
+  };
+  auto* const back =
+    publish->add_flag("--back")
+      ->description("move the link back to the version before; --back=N: to the version with this number")
+      ->each(set_back)
+      ->excludes(keep);
+  publish
+    ->add_flag("--versions", options->lists_versions,
+               "list the versions that the node keeps, the present one first")
+    ->excludes(back)
+    ->excludes(keep);
+  publish->callback([&chosen, options] { chosen = [options] { return run_publish(*options); }; });
 }
 
 } // namespace troupe::cli

@@ -4,7 +4,6 @@
 #include "actors/chunks/feeds/feeds_interface.hpp"
 #include "actors/store/files/facade_interface.hpp"
 #include "actors/store/files/job_interface.hpp"
-#include "messages/codec/private_address.hpp"
 #include "messages/codec/signing.hpp"
 #include "messages/codec/typed_text.hpp"
 
@@ -196,9 +195,8 @@ void feeds::versions(std::string_view topic, answer<std::vector<site_version>> d
 void feeds::trim(std::string_view topic, const trim_options& options,
                  answer<std::vector<site_version>> done) const {
   if (store::admit(service_, done))
-    store::ask_for_user<&site_versions::trim>(
-      service_, {own_feed_id(*service_, topic), options.keep, options.spared, options.keeps_here},
-      std::move(done));
+    store::ask_for_user<&site_versions::trim>(service_, {own_feed_id(*service_, topic), options},
+                                              std::move(done));
 }
 
 void feeds::put(std::string_view topic, std::string content, answer<feed_update> done) const {
@@ -212,9 +210,6 @@ void feeds::put(std::string_view topic, std::string content, answer<feed_update>
     return done(unexpected(chunk_problem{
       400, "the update has a private key, and would become public (to publish it all the same, put it as a "
            "file with --secrets, and its address into the feed)"}));
-  if (folders::has_private_address(content))
-    return done(unexpected(chunk_problem{
-      400, "the update has the address of a private file with its key, which would become public"}));
   feed_update update{std::bit_cast<digest>(key_of(service_->links.self)), sha256(as_bytes(topic))};
   update.content = std::move(content);
   post(service_->feeds, publish_update{std::move(update), {service_->links.caller, done}});

@@ -32,13 +32,6 @@ struct feed_pin_result {
   bool has_all_updates; ///< False if some earlier updates were not found.
 };
 
-struct trim_options {
-  std::size_t keep = 3; ///< So many of the newest versions stay.
-  digest spared = {};   ///< So does this one, even if no update leads to it yet.
-  /// If set, the other versions stay on this node, and only lose their copies on other nodes.
-  bool keeps_here = false;
-};
-
 /// Methods may be called from any thread. Answers come on threads of the runtime, so callbacks must not
 /// block.
 class feeds {

@@ -103,7 +103,7 @@ void put_update(const feeds& of, const http_request& asked, const http_reply& re
 std::string versions_json(const digest& feed, const std::vector<site_version>& versions) {
   boost::json::array listed;
   for (const auto& one : versions)
-    listed.push_back({{"address", to_hex(one.address)}, {"number", one.update}});
+    listed.push_back({{"address", to_hex(one.address)}, {"number", one.number}});
   return boost::json::serialize(boost::json::object{{"id", to_hex(feed)}, {"versions", std::move(listed)}});
 }
 
@@ -114,13 +114,23 @@ void serve_versions(const feeds& of, const http_request& asked, const http_reply
   const auto tell = answer_with(reply, std::bind_front(versions_json, own_feed_id(*of.service(), topic)));
   if (asked.method != "DELETE")
     return of.versions(topic, tell);
-  const auto spared = asked.has_parameter("spare") ? folders::file_address::parse(asked.parameter("spare"))
-                                                   : folders::file_address{};
-  if (!spared || !asked.has_parameter("keep"))
-    return reply(http_error(400, "write keep=NUMBER, and perhaps spare=ADDRESS"));
+  const auto address_in = [&](const char* name) {
+    return asked.has_parameter(name) ? folders::file_address::parse(asked.parameter(name))
+                                     : folders::file_address{};
+  };
+  const auto spared = address_in("spare");
+  const auto abandoned = address_in("abandon");
+  if (!spared || !abandoned)
+    return reply(http_error(400, "write spare=ADDRESS or abandon=ADDRESS"));
   const auto keep = count_in(asked, "keep", UINT32_MAX, reply);
-  if (const auto keeps_here = keep ? switch_in(asked, "keep_here", reply) : std::nullopt)
-    of.trim(topic, {*keep, spared->hash, *keeps_here}, tell);
+  const auto keeps_here = keep ? switch_in(asked, "keep_here", reply) : std::nullopt;
+  const auto remembers = keeps_here ? switch_in(asked, "remember", reply) : std::nullopt;
+  if (!remembers)
+    return;
+  trim_options options{std::nullopt, spared->hash, *keeps_here, *remembers, abandoned->hash};
+  if (asked.has_parameter("keep"))
+    options.keep = static_cast<std::uint32_t>(*keep);
+  of.trim(topic, options, tell);
 }
 
 /// Makes a route whose path begins with an id, and whose first parameter is the number of an update.
@@ -171,7 +181,7 @@ std::vector<api_route> feed_routes(const feeds& of) {
     {.path = "/versions",
      .serve = std::bind_front(serve_versions, of),
      .method = "DELETE",
-     .parameters = {"topic", "keep", "spare", "keep_here"}},
+     .parameters = {"topic", "keep", "spare", "keep_here", "remember", "abandon"}},
     storing({"/*/pin", std::bind_front(change_pin, of), "POST"}),
     {"/*/pin", std::bind_front(change_pin, of), "DELETE"},
     route_with_id({.path = "/*", .serve = {}, .parameters = {"number"}}, get),

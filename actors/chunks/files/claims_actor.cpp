@@ -90,10 +90,16 @@ struct claims_state {
       claims, [this, claims, open](std::size_t place, const found_chunk& ending) {
         if (const auto owner = std::make_shared<bytes>(ending.value_or(bytes{})); ending)
           store::ask<&chunk_store::put>(service->store, {chunk_batch{{{claims[place], *owner}}, owner}},
-                                        asker{self}, [](const auto&) {});
+                                        asker{self},
+                                        [this](const store_result<>& stored) { warn_unless(stored); });
         if (--*open == 0)
           end_looking();
       });
+  }
+  void warn_unless(const store_result<>& stored) const {
+    if (!stored)
+      service->links.context.line(log_level::warn, std::string{"the end of a claim was not stored: "} +
+                                                     store::describe(stored.error()));
   }
   void end_looking() {
     after(claim_rounds_apart, [this] {

@@ -317,8 +317,8 @@ void pin_for_node(const service_pointer& service, const digest& file, bool only_
 }
 
 void files::pin(const digest& file, answer<std::uint64_t> done) const {
-  ask_for_user<&site_versions::note_users>(
-    service_, {file}, std::move(done),
+  ask_for_user<&site_versions::note_pin>(
+    service_, {file, true}, std::move(done),
     [service = service_, file](const auto& user, auto) { pin_for_node(service, file, false, user); });
 }
 
@@ -330,43 +330,37 @@ void files::unpin(const digest& file, answer<std::monostate> done) const {
   ask_for_user<&chunk_store::unpin>(service_, {file}, std::move(done));
 }
 
-static void remove_kept(const service_pointer& service, const digest& file, const std::string& feed,
-                        bool ends_claims, files::answer<std::monostate> done) {
-  const auto removed = [service](const auto& user, auto was_kept) {
+void files::remove_from_feed(const digest& file, const digest& feed, bool ends_claims,
+                             answer<std::monostate> done) const {
+  const auto removed = [service = service_](const auto& user, const auto& result) {
     // The user does not wait for this. If it fails, the store tries again, and logs why.
     store::free_space<&chunk_store::free_space>(service, false, files::answer<int>{[](const auto&) {}}, 0);
-    *was_kept ? user(std::monostate{})
-              : user(unexpected(chunk_problem{
-                  404, "this node does not keep the file (ask the node that it was put or pinned on)"}));
+    if (result->was_kept)
+      return user(std::monostate{});
+    if (result->lacks_copies)
+      return user(
+        unexpected(chunk_problem{409, "the copies of this version have given way to a later one (put "
+                                      "it again first, or leave out --keep-copies)"}));
+    if (result->needed_by == digest{})
+      return user(unexpected(
+        chunk_problem{404, "this node does not keep the file (ask the node that it was put or pinned on)"}));
+    const auto other = "feed:" + to_hex(result->needed_by);
+    user(unexpected(chunk_problem{
+      409, result->is_pinned ? fmt::format("the pinned {} needs this file (unpin that feed first)", other)
+                             : fmt::format("{0} leads to this file (`troupe rm {0}` takes the site away, and "
+                                           "--keep-copies leaves it on other nodes)",
+                                           other)}));
   };
-  ask_for_user<&pinned_feeds::list>(service, {}, std::move(done), [=](const auto& user, auto pins) {
-    for (const auto& pin : *pins)
-      if ((pin.content == file || pin.complete == file) && file != digest{} && to_hex(pin.feed) != feed)
-        return user(unexpected(chunk_problem{409, "the pinned feed:" + to_hex(pin.feed) +
-                                                    " needs this file (unpin that feed first)"}));
-    ask_for_user<&feed_table::latest_of_own>(service, {}, user, [=](const auto& tell, auto feeds) {
-      for (const auto& [id, number, latest] : *feeds)
-        if (ends_claims && latest && overlay_file_in(*latest) == file && file != digest{} &&
-            to_hex(id) != feed)
-          return tell(unexpected(chunk_problem{
-            409, fmt::format("feed:{0} leads to this file (`troupe rm feed:{0}` takes the site away, and "
-                             "--keep-copies leaves it on other nodes)",
-                             to_hex(id))}));
-      ask_for_user<&chunk_store::remove>(service, {file, ends_claims}, tell, removed);
-    });
-  });
+  ask_for_user<&user_files::remove_unless_needed>(service_, {file, feed, ends_claims}, std::move(done),
+                                                  removed);
 }
 
 void files::remove(const digest& file, answer<std::monostate> done) const {
-  remove_kept(service_, file, "", true, std::move(done));
+  remove_from_feed(file, {}, true, std::move(done));
 }
 
 void files::remove_here(const digest& file, answer<std::monostate> done) const {
-  remove_kept(service_, file, "", false, std::move(done));
-}
-
-void files::remove_from_feed(const digest& file, const std::string& feed, answer<std::monostate> done) const {
-  remove_kept(service_, file, feed, true, std::move(done));
+  remove_from_feed(file, {}, false, std::move(done));
 }
 
 void files::status(answer<store_state> done) const {

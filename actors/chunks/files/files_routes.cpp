@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // What users see of the chunks: HTTP routes and console commands.
 #include "actors/chunks/exchange_interface.hpp"
+#include "actors/chunks/feeds/feeds_interface.hpp"
 #include "actors/chunks/files/opened_file_interface.hpp"
 #include "actors/store/files/facade_interface.hpp"
 #include "actors/store/files/secret_screen.hpp"
@@ -183,9 +184,11 @@ void pin_file(const files& of, const digest& file, const http_request& asked, co
 }
 
 void remove_file(const files& of, const digest& file, const http_request& asked, const http_reply& reply) {
+  const auto feed = asked.has_parameter("feed") ? parse_feed_id(asked.parameter("feed")) : digest{};
+  if (!feed)
+    return reply(http_error(400, feed.error().text));
   if (const auto keeps_copies = switch_in(asked, "keep_copies", reply))
-    *keeps_copies ? of.remove_here(file, answer_done(reply))
-                  : of.remove_from_feed(file, std::string{asked.parameter("feed")}, answer_done(reply));
+    of.remove_from_feed(file, *feed, !*keeps_copies, answer_done(reply));
 }
 
 void unpin_file(const files& of, const digest& file, const http_request&, const http_reply& reply) {

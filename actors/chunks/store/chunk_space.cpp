@@ -110,8 +110,16 @@ store_result<> chunk_space::limit_unwanted() {
       std::ranges::copy_if(claimed.places, std::back_inserter(unwanted),
                            std::bind_front(&chunk_space::is_unwanted, this));
   const bool has_long_lists = has_lists_beyond(values_.quota() / 2);
-  const auto surplus = unwanted.size() - std::min(unwanted.size(), has_long_lists ? 0 : unwanted_max);
   std::ranges::sort(unwanted, {}, [this](const place& at) { return groups_.all().at(at).age; });
+  // Each version of a site lists the unchanged chunks again, and making room has to read all these lists.
+  constexpr std::uint64_t lists_per_chunk_max = 2;
+  const auto addresses_max = has_long_lists ? 0 : (lists_per_chunk_max * values_.size()) + unwanted_max;
+  auto surplus = unwanted.size();
+  for (std::uint64_t addresses = 0; surplus > 0 && unwanted.size() - surplus < unwanted_max; --surplus) {
+    const auto& at = unwanted[surplus - 1];
+    if (addresses += groups_.all().at(at).last - at.second + 1; addresses > addresses_max)
+      break;
+  }
   return delete_groups(std::span{unwanted}.first(surplus));
 }
 

@@ -169,7 +169,10 @@ store_result<> chunk_store::add(const chunk_batch& batch, group_table::group as,
       }
     }
   for (const auto& chunk : batch.chunks)
-    groups_.note_stored(chunk);
+    if (may_be_ending(chunk)) {
+      groups_.note_stored(chunk);
+      claims_.note_ending(chunk.key);
+    }
   return as.update == 0 ? feeds_.note(batch.chunks) : store_result<>{};
 }
 
@@ -260,17 +263,15 @@ store_result<> chunk_store::add_to_upload(const ticket& upload, const chunk_batc
   return done;
 }
 
-/// Makes room for groups whose chunks are stored already, and for those of an upload if there is one.
-store_result<> chunk_store::make_room_for(std::vector<digest> groups, writer by,
-                                          const open_upload* finishing) {
+/// Counts these groups, whose chunks are stored already, and those of an upload if there is one.
+store_result<std::uint64_t> chunk_store::excess_with(std::vector<digest> groups,
+                                                     const open_upload* finishing) {
   std::vector<digest> unfinished;
   uploads_.each([&](const open_upload& upload) {
     for (const auto& [id, count] : upload.groups)
       (&upload == finishing ? groups : unfinished).push_back(id);
   });
-  return store::excess_with(*values_, std::move(groups), unfinished).and_then([&](std::uint64_t excess) {
-    return space_.make_room(excess, by);
-  });
+  return store::excess_with(*values_, std::move(groups), unfinished);
 }
 
 store_result<digest> chunk_store::finish_upload(const ticket& upload, const digest& file,
@@ -278,13 +279,14 @@ store_result<digest> chunk_store::finish_upload(const ticket& upload, const dige
   auto* const open = uploads_.find(upload);
   if (!open)
     return unexpected(store_errc::restarted);
-  const auto room = make_room_for({}, open->by, open);
+  const auto room =
+    users_.make_room(file, purpose.version_of, open->by, [&] { return excess_with({}, open); });
   if (room || room.error() != store_errc::relied_on)
     uploads_.end(upload);
   const auto claim = room.and_then([&]() -> store_result<digest> {
     if (file == digest{} || purpose.repair_of != digest{})
       return file == digest{} ? purpose.claim : claims_.find(purpose.repair_of);
-    return versions_.note_upload(file, purpose.version_of, groups_.is_wanted_here(file)).and_then([&] {
+    return versions_.note_upload(file, purpose.version_of, users_.wishes_for(file)).and_then([&] {
       return claims_.renew(file);
     });
   });
@@ -315,21 +317,6 @@ store_result<> chunk_store::publish(open_upload& upload, const digest& file, con
   if (done || !removed)
     upload.groups.erase(upload.groups.begin(), upload.groups.begin() + std::ssize(published));
   return done;
-}
-
-/// The claims end last. After a crash in between, the copies stay, and the same call ends them.
-store_result<bool> chunk_store::remove(const digest& file, bool ends_claims) {
-  const bool is_kept = groups_.by_file().contains(file) || groups_.pins().contains(file) || claims_.has(file);
-  if (!is_kept)
-    return versions_.forget(file).map([] { return false; });
-  return space_.give_up(file, ends_claims)
-    .and_then([&] { return versions_.forget(file); })
-    .and_then([&] { return ends_claims ? store_result<>{} : claims_.forget(file); })
-    .and_then([&] {
-      claims_.end(file);
-      return sync();
-    })
-    .map([] { return true; });
 }
 
 // ---- pins
@@ -379,7 +366,10 @@ store_result<bool> chunk_store::end_pin(const digest& root, std::uint64_t count)
   if (!known->second.was_complete) // a repair takes no new room
     for (const auto& at : groups_.of_file(root, role::pinned))
       added.push_back(groups_.all().at(at).id);
-  if (const auto room = make_room_for(std::move(added), writer::owner, nullptr); !room)
+  const auto room = excess_with(std::move(added), nullptr).and_then([this](std::uint64_t excess) {
+    return space_.make_room(excess, writer::owner);
+  });
+  if (!room)
     return give_up_pin(root, room.error());
   return groups_.save_pin(root, all_chunks).and_then([&] { return sync(); }).map([] { return true; });
 }
@@ -437,11 +427,6 @@ store_result<bool> chunk_store::add_update(const feed_update& update) {
   return synced.map([] { return true; });
 }
 
-bool chunk_store::is_in_use(const digest& feed, const digest& file) {
-  const auto latest = feeds_.latest(feed);
-  return !latest || overlay_file_in(*latest) == file || feed_pins_.needs(file);
-}
-
 // ---- upkeep
 
 store_result<std::uint64_t> chunk_store::collect_garbage(bool all) {
@@ -453,6 +438,7 @@ store_result<std::uint64_t> chunk_store::collect_garbage(bool all) {
 
 void chunk_store::settle() {
   values_->require_intact_index();
+  claims_.renew_lapsed();
   const bool has_lost = std::exchange(damage_told_, values_->forgotten()) != values_->forgotten();
   uploads_.sweep([&](const open_upload& upload) {
     for (const auto& [id, count] : upload.groups)

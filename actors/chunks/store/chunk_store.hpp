@@ -6,12 +6,10 @@
 
 #include "actors/chunks/custody/custody_store.hpp"
 #include "actors/chunks/store/chunk_intake.hpp"
-#include "actors/chunks/store/feed_table.hpp"
 #include "actors/chunks/store/group_check.hpp"
 #include "actors/chunks/store/kept_files.hpp"
-#include "actors/chunks/store/own_claims.hpp"
 #include "actors/chunks/store/progress_table.hpp"
-#include "actors/chunks/store/site_versions.hpp"
+#include "actors/chunks/store/user_files.hpp"
 #include "actors/store/files/upload_table.hpp"
 #include "messages/coding/chunk_kinds.hpp"
 
@@ -143,7 +141,9 @@ public:
   /// Unpins the file, and deletes its chunks, except for those that the node has to hold for others, or that
   /// other files need. Returns whether the file was put or pinned here. Without `ends_claims`, the
   /// copies on other nodes stay for good.
-  store_result<bool> remove(const digest& file, bool ends_claims = true);
+  store_result<bool> remove(const digest& file, bool ends_claims = true) {
+    return users_.remove(file, ends_claims);
+  }
 
   // ---- pins
   /// Lists a file as pinned, which survives a restart, unless it is listed already. Returns how many of its
@@ -157,7 +157,9 @@ public:
   store_result<bool> end_pin(const digest& root, std::uint64_t count);
   /// Its chunks count as those of others from now on, unless the file was also put here.
   store_result<> unpin(const digest& root) {
-    return feed_pins_.unpin_file(root).and_then([this] { return sync(); });
+    return feed_pins_.unpin_file(root)
+      .and_then([&] { return versions_.note_pin(root, false); })
+      .and_then([this] { return sync(); });
   }
 
   // ---- own feeds
@@ -172,6 +174,7 @@ public:
   explicit operator group_table&() { return groups_; }
   explicit operator own_claims&() { return claims_; }
   explicit operator site_versions&() { return versions_; }
+  explicit operator user_files&() { return users_; }
   explicit operator custody::custody_store&() { return custody_; }
 
   // ---- upkeep
@@ -205,9 +208,8 @@ private:
   store_result<> add_pinned(const feed_update& update);
   store_result<> add_held(std::vector<store::value_store::value> chunks, const digest& claim);
   store_result<> drop_pin(const digest& root);
-  bool is_in_use(const digest& feed, const digest& file);
   store_result<> publish(open_upload& upload, const digest& file, const digest& claim);
-  store_result<> make_room_for(std::vector<digest> groups, store::writer by, const open_upload* finishing);
+  store_result<std::uint64_t> excess_with(std::vector<digest> groups, const open_upload* finishing);
   store_result<bool> give_up_pin(const digest& root, store::store_errc why);
 
   std::shared_ptr<store::value_store> values_;
@@ -220,13 +222,14 @@ private:
   own_claims claims_;
   site_versions versions_{
     *values_,
-    {std::bind_front(&chunk_store::is_in_use, this), [this](const digest& file) { return remove(file); },
+    {std::bind_front(&user_files::is_in_use, &users_), [this](const digest& file) { return remove(file); },
      std::bind_front(&own_claims::end, &claims_), std::bind_front(&own_claims::reclaim, &claims_)}};
   pinned_feeds feed_pins_{*values_,
                           groups_,
                           {std::bind_front(&chunk_store::add_pinned, this), [this] { return sync(); },
                            std::bind_front(&chunk_store::drop_pin, this)}};
   feed_table feeds_{*values_, groups_, feed_pins_};
+  user_files users_{{*values_, ledger_, groups_, space_, claims_, versions_, feed_pins_, feeds_}};
   progress_table progress_{*values_};
   custody::custody_store custody_{*values_, ledger_};
   store::upload_table<open_upload> uploads_;

@@ -142,10 +142,6 @@ public:
                                    std::size_t count);
   /// The groups of a file that have this role.
   std::vector<place> of_file(const digest& file, role use) const;
-  /// Whether the file was put here, or pinned other than for a feed.
-  bool is_wanted_here(const digest& file) const {
-    return !of_file(file, role::own).empty() || (pins_.contains(file) && !pins_.at(file).is_for_feeds);
-  }
   bool is_bundle(const digest& file) const;
   const std::map<place, group>& all() const { return groups_; }
   const std::map<digest, std::set<place>>& by_file() const { return files_; }

@@ -21,11 +21,37 @@ void own_claims::load(const std::vector<store::value_store::collection_entry>& c
     else
       live_[file].secrets.push_back(secret);
   }
+  for (const auto& [claim, claimed] : groups_.by_claim())
+    note_ending(claim);
+}
+
+bool own_claims::has_lapsed(const digest& file) const {
+  const auto known = groups_.by_file().find(file);
+  return known != groups_.by_file().end() && std::ranges::any_of(known->second, [this](const auto& at) {
+           return groups_.has_ended(groups_.all().at(at).claim);
+         });
+}
+
+void own_claims::note_ending(const digest& claim) {
+  const auto known = groups_.by_claim().find(claim);
+  if (known == groups_.by_claim().end() || !known->second.has_ended)
+    return;
+  for (const auto& at : known->second.places)
+    if (const auto& group = groups_.all().at(at); group.use != group_table::role::held && has(group.file))
+      lapsed_.insert(group.file);
+}
+
+void own_claims::renew_lapsed() {
+  std::erase_if(lapsed_, [this](const digest& file) { return !has(file) || reclaim(file); });
 }
 
 store_result<> own_claims::save(const digest& secret, const digest& file) {
   return values_.declare(
     {id_about(claim_of(secret), own_claim_kind), 0, packer{}.raw(secret).raw(file).take()});
+}
+
+store_result<> own_claims::save_ending(const digest& secret) {
+  return save(secret, {}).and_then([&] { return store_ending_({claim_of(secret), ending_of(secret)}); });
 }
 
 // A secret from an earlier run is not used again: the store may be a backup from before that claim's end.
@@ -71,9 +97,8 @@ void own_claims::end(const digest& file) {
   if (!gone)
     return;
   for (const auto& secret : gone.mapped().secrets) {
-    const auto claim = claim_of(secret);
-    ended_[claim] = secret;
-    static_cast<void>(save(secret, {}).and_then([&] { return store_ending_({claim, ending_of(secret)}); }));
+    ended_[claim_of(secret)] = secret;
+    static_cast<void>(save_ending(secret));
   }
 }
 
@@ -91,9 +116,7 @@ store_result<std::vector<digest>> own_claims::announce() {
   std::vector<digest> stored;
   for (const auto& [claim, secret] : ended_ | std::views::take(announced_max)) {
     if (!values_.has(claim).value_or(false))
-      if (const auto done =
-            save(secret, {}).and_then([&] { return store_ending_({claim, ending_of(secret)}); });
-          !done)
+      if (const auto done = save_ending(secret); !done)
         return unexpected(done.error());
     stored.push_back(claim);
   }

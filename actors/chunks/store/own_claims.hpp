@@ -32,6 +32,12 @@ public:
   void end(const digest& file);
   /// The claims on the file can never be ended afterwards.
   store_result<> forget(const digest& file);
+  /// Whether some of the file's groups are under a claim that has ended.
+  bool has_lapsed(const digest& file) const;
+  /// A store from a backup can keep a file whose claim has ended since. Such a file needs a new claim, as no
+  /// peer takes its chunks otherwise. Call the first method with each ending, and the second between orders.
+  void note_ending(const digest& claim);
+  void renew_lapsed();
   std::size_t untold() const { return ended_.size(); }
 
   // ---- orders
@@ -51,6 +57,7 @@ private:
 
   /// `file` has only zeros for a claim that has ended.
   store_result<> save(const digest& secret, const digest& file);
+  store_result<> save_ending(const digest& secret);
 
   store::value_store& values_;
   group_table& groups_;
@@ -59,6 +66,7 @@ private:
   std::function<store_result<>(const store::value_store::value&)> store_ending_;
   std::map<digest, live_claims> live_; ///< by file
   std::map<digest, digest> ended_;     ///< the secrets by their claims
+  std::set<digest> lapsed_;            ///< the files that wait for renew_lapsed()
 };
 
 } // namespace troupe::chunks

@@ -42,6 +42,7 @@ public:
     : values_(values), groups_(groups), store_(std::move(store)) {}
 
   void load(const std::vector<store::value_store::collection_entry>& collections);
+  bool contains(const digest& feed) const { return feeds_.contains(feed); }
   bool is_foreign(const digest& feed) const { return feeds_.contains(feed) && !feeds_.at(feed).is_own; }
   bool needs(const digest& file) const;
   /// Ends the user's pin on a file. If a pinned feed needs the file, the pin passes to that feed.

@@ -3,6 +3,7 @@
 
 #include "actors/runtime/served_file.hpp"
 #include "messages/codec/folder_pack.hpp"
+#include "messages/codec/key_in_text.hpp"
 #include "messages/codec/multibase.hpp"
 #include "messages/codec/utf8.hpp"
 #include "messages/crypto/foreign_key.hpp"
@@ -157,7 +158,8 @@ std::optional<secret> secret_in(std::string_view start) {
     return secret::data_directory;
   constexpr std::size_t identity_max = 128; // bytes of a node's key file
   if ((start.size() <= identity_max && key_pair::from_protobuf(as_bytes(start))) || has_key_as_text(start) ||
-      has_wrapped_key(start) || has_web_key(start) || crypto::is_binary_private_key(as_bytes(start)))
+      has_wrapped_key(start) || has_web_key(start) || crypto::is_binary_private_key(as_bytes(start)) ||
+      !key_in(start).empty())
     return secret::private_key;
   return std::nullopt;
 }

@@ -19,6 +19,7 @@ constexpr std::uint8_t lost_kind = 'l';
 constexpr std::size_t scanned_at_once = 1u << 20; // bytes
 constexpr std::size_t record_overhead = 64;
 constexpr std::size_t changed_at_once = 10'000; // records
+constexpr std::size_t noted_changes_max = 4'096; // collections
 
 bytes key_of(std::uint8_t kind, byte_view id = {}) {
   bytes made(1 + id.size(), kind);
@@ -141,12 +142,21 @@ void value_index::set_value(const digest& key, const std::optional<value>& to) {
                                   : std::nullopt);
 }
 
+void value_index::note_change(const digest& collection) {
+  if (changed_ && changed_->size() == noted_changes_max)
+    changed_.reset();
+  if (changed_ && (changed_->empty() || changed_->back() != collection))
+    changed_->push_back(collection);
+}
+
 void value_index::set_part(const digest& collection, std::uint32_t number,
                            const std::optional<log_place>& to) {
+  note_change(collection);
   set(part_key(collection, number), to ? std::optional{packed(*to)} : std::nullopt);
 }
 
 void value_index::set_collection(const digest& id, const std::optional<collection_entry>& to) {
+  note_change(id);
   if (outer_ && to && to->expires_ms != nested)
     outer_->insert(id);
   set(key_of(collection_kind, id),

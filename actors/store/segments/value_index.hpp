@@ -9,6 +9,7 @@
 #include <functional>
 #include <map>
 #include <set>
+#include <utility>
 
 namespace troupe::store {
 
@@ -60,6 +61,10 @@ public:
   /// Collections that have parts, but were never declared.
   expected<std::vector<digest>, store_errc> undeclared();
 
+  /// Returns the collections that have changed since the last call, or whose parts have. The result is
+  /// nothing for the first call, and after very many changes.
+  std::optional<std::vector<digest>> take_changed() { return std::exchange(changed_, std::vector<digest>{}); }
+
   expected<void, store_errc> clear();
   /// Makes everything durable. Sync the log first.
   expected<void, store_errc> sync();
@@ -75,6 +80,7 @@ private:
   expected<void, store_errc> each(byte_view prefix, const std::function<void(const record&)>& visit);
 
   store_errc note_failure(store_errc why);
+  void note_change(const digest& collection);
 
   static constexpr std::size_t missing_max = 16'384;
 
@@ -86,6 +92,7 @@ private:
   std::set<digest> missing_;
   /// Has the ids of all outer collections, and may have others. Nothing: nobody has asked for them yet.
   std::optional<std::set<digest>> outer_;
+  std::optional<std::vector<digest>> changed_; ///< See take_changed().
 };
 
 } // namespace troupe::store

@@ -119,6 +119,7 @@ public:
   expected<std::vector<collection_entry>, store_errc> outer_collections() {
     return index_.outer_collections();
   }
+  std::optional<std::vector<digest>> take_changed() { return index_.take_changed(); }
 
   /// False if no value and no part is known to be lost, so that nobody has to look for such losses.
   bool has_losses() const { return has_losses_; }

@@ -158,6 +158,31 @@ TEST_CASE("library: removing a folder keeps what another one lists", "[unit][fol
   CHECK(on.is_empty());
 }
 
+TEST_CASE("library: the list of files follows each change of a cached folder", "[unit][folders]") {
+  place from;
+  place on;
+  const auto id = from.put(file("a", "first") + file("b", "second")).value();
+  const auto entries = folders::parse_listing(from.text_of(id.hash), blocks_store).value();
+  const auto missing = [&] {
+    const auto all = on->list().value().files;
+    const auto found = std::ranges::find(all, id, &file_status::id);
+    REQUIRE(found != all.end());
+    return found->folder.value().missing;
+  };
+  on.fetch(from, id.hash);
+  CHECK(missing() == 2);
+  on.fetch(from, entries[0].hash);
+  CHECK((missing() == 1 && on.listed() == 1));
+  const auto other = on.put(file("c", "second")).value();
+  CHECK((missing() == 0 && on.listed() == 2));
+  REQUIRE(on->remove(other));
+  CHECK((missing() == 0 && on.listed() == 1));
+  REQUIRE(on->pin({content::manifest, entries[0].hash}));
+  CHECK(on.listed() == 2);
+  REQUIRE(on->tidy(5'000)); // The listing expires, and leaves both entries behind.
+  CHECK((on.listed() == 2 && on.stored() == 2));
+}
+
 TEST_CASE("library: a folder with a damaged listing keeps its entries", "[unit][folders]") {
   place on;
   const auto first = on.put(site("old")).value();

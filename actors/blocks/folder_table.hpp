@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Remembers what the pinned folders list that are complete, so that `ls` and `rm` need not read them again.
-// Such a folder only changes when it loses its pin, or when the store finds damage. The table is only in
+// Remembers what some folders list, so that `ls` and `rm` need not read them again. The table is only in
 // memory, with about 25 bytes for each entry. Single-threaded.
 #pragma once
 
@@ -18,10 +17,10 @@ struct folder_status {
   std::uint64_t missing = 0; ///< entries that are not complete here
 };
 
-class whole_folders {
+class folder_table {
 public:
   /// An entry may occur several times.
-  void add(const digest& folder, std::span<const folders::entry> entries);
+  void add(const digest& folder, std::span<const folders::entry> entries, std::uint64_t missing = 0);
   void erase(const digest& folder);
   /// Null if the table lacks the folder.
   const folder_status* find(const digest& folder) const;
