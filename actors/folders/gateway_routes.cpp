@@ -69,7 +69,8 @@ struct visit {
   std::string without_slash; ///< likewise; empty unless the client has sent a slash at the end
   http_reply reply;
   browser visitor;
-  bool is_for_page; ///< The browser navigates, and does not load a part of a page.
+  bool is_for_page;  ///< The browser navigates, and does not load a part of a page.
+  bool is_for_frame; ///< That page may be a part of another one.
   bool takes_html;
 
   // `root` is an address, which a path may follow.
@@ -86,10 +87,12 @@ struct visit {
   void serve_feed(const digest& feed) const {
     if (!of.overlay().service())
       return reply(http_error(404, chunks::running::absent));
-    const auto of_page = is_for_page ? std::nullopt : gateway->versions.find(feed, visitor, now_ms());
+    const auto of_page =
+      is_for_page && !is_for_frame ? std::nullopt : gateway->versions.find(feed, visitor, now_ms());
     if (!of_page)
       return serve_latest(feed);
     auto first_try = *this;
+    first_try.has_own_host = false; // That version's home page must not stand in for a new file.
     first_try.reply = [*this, feed](http_response answer) {
       answer.status == 404 || answer.status >= 500 ? serve_latest(feed) : reply(std::move(answer));
     };
@@ -132,8 +135,12 @@ private:
   }
 
   /// A link or a name without its extension may have led to a blocked path.
-  http_response file_at(const place& file) const {
-    return gateway->lists.blocks(site, file.path) ? http_error(410, blocked_text) : content_at(of, file);
+  bool is_blocked(const std::string& root, const place& at) const {
+    const auto above = split_path(root).second + "/";
+    return at.path.starts_with(above) && gateway->lists.blocks(site, at.path.substr(above.size()));
+  }
+  http_response file_at(const std::string& root, const place& file) const {
+    return is_blocked(root, file) ? http_error(410, blocked_text) : content_at(of, file);
   }
 
   /// A name with a dot may be that of a user, as in /users/j.doe, but also that of a missing download.
@@ -155,19 +162,19 @@ private:
       if (page ? page->found.is_folder() : page.error().is_absent)
         return otherwise();
       or_refuse(reply, [&](const place& file) {
-        reply(has_slash ? redirect_to(without_slash) : file_at(file));
+        reply(has_slash ? redirect_to(without_slash) : file_at(root, file));
       })(page);
     });
   }
 
   void serve_place(const std::string& root, const place& at) const {
-    if (!at.found.is_folder())
-      return reply(file_at(at));
+    if (!at.found.is_folder() || is_blocked(root, at))
+      return reply(file_at(root, at));
     if (!path.ends_with('/'))
       return serve_page_or(root, [*this] { reply(redirect_to(with_slash)); });
     of.resolve_in(at, "index.html", [=, *this](const expected<place, folder_problem>& index) {
       if (index ? !index->found.is_folder() : !index.error().is_absent)
-        return or_refuse(reply, [this](const place& file) { reply(file_at(file)); })(index);
+        return or_refuse(reply, [&](const place& file) { reply(file_at(root, file)); })(index);
       serve_page_or(root, [*this, at] {
         of.list_part(at, 0, folder_rows_max, or_refuse(reply, [*this, at](const listing_part& first) {
                        reply(folder_page(at, first));
@@ -195,7 +202,7 @@ private:
       if (at ? at->found.is_folder() : at.error().is_absent)
         return serve_in_place(root, left, why);
       or_refuse(reply, [&](const place& page) {
-        auto answer = file_at(page);
+        auto answer = file_at(root, page);
         answer.status = answer.status == 200 ? next.status : answer.status;
         set_header(answer, "Vary", "Accept");
         reply(std::move(answer));
@@ -271,6 +278,7 @@ void serve_site(const tree& of, const std::shared_ptr<gateway_state>& gateway, c
                      reply,
                      browser::of(asked),
                      is_navigation(asked),
+                     asked.header("sec-fetch-dest").ends_with("frame"),
                      asked.header("accept").contains("text/html")};
   when_admitted(of, lists, asked, *name, reply, [wanted, name] {
     name->is_feed ? wanted.serve_feed(name->address.hash) : wanted.serve(name->text());

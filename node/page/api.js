@@ -8,7 +8,7 @@ const patience_ms = 20_000; // a snapshot of slow nodes takes a while
 export class no_answer extends Error {}
 
 /** What follows the address of a private file, also if it is mistyped or cut off. No node may see it. */
-export const private_key = /(?<=(?:[\da-f]{64}|zDv).*)(?:#|%23)[\da-f]{48,}/i;
+export const private_key = /(?<=(?:[\da-f]{48}|zDv).*)(?:#|%23)[\da-f]{48,}/i;
 
 export const has_token = () => sessionStorage.getItem(token_name) !== null;
 

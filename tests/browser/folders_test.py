@@ -159,6 +159,13 @@ class Folders(WithFiles):
         self.wait_for_text("#files-found", "A folder")
         self.assertEqual([cid], self.fake.pinned)
 
+    def test_the_key_of_a_private_file_stays_in_the_page(self):
+        self.open()
+        self.browser.run(search("files-get", f"{ADDRESS}#{'c' * 63}"))
+        self.wait_for_text("#files-found", "This file is private")
+        self.open(f"/{ADDRESS}%23{'c' * 64}")
+        self.wait_for_text("#folder-told.bad", "this file is private")
+
     def test_file_that_is_gone_after_the_choice_is_named(self):
         site = self.write({"a": "1", "b": "2", "c": "3"})
         self.open()

@@ -88,6 +88,13 @@ class Insurance(WithFiles):
         self.assertEqual(self.fake.challenges, [("sample=100&follow=true", POLICY)])
         self.assertEqual(self.save("#verdict-save", "aaaaaaaa.verdict"), FILE)
 
+    def test_the_key_in_a_policy_stays_in_the_page(self):
+        self.fake.answer_challenge = lambda: (200, [result("held", finding("held", 0))])
+        self.fill("policy", f'{{"address":"{"a" * 64}#{"c" * 64}"}}')
+        self.browser.run(click("#insurance-start"))
+        self.wait_for_text("#verdict-title", "held")
+        self.assertEqual(self.fake.challenges[0][1], f'{{"address":"{"a" * 64}"}}')
+
     def test_the_worst_finding_is_drawn_first_and_others_can_be_chosen(self):
         self.challenge([result("guilty", finding("held", 2), finding("silent", 1, 4), finding("guilty", 0, 3, 16))])
         self.wait_for_text("#verdict-chain .outcome.bad", HOSTILE)

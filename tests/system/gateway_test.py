@@ -111,10 +111,11 @@ class Gateway(WithNodes):
         host = {"Host": ask(self.gateway, feed + "/", opens | {"Host": "localhost"}).headers["Location"].strip("/")}
         cookie = {"Cookie": ask(self.gateway, "/", opens | host).headers["Set-Cookie"].split(";")[0]}
         self.assertNotIn("Set-Cookie", ask(self.gateway, feed + "/", opens | sandboxed).headers)
-        publish("new", {"app.js": b"new", "added.js": b"added"})
+        publish("new", {"app.js": b"new", "added": b"added"})
         ask(self.gateway, "/", opens | host)  # Another visitor has the same address and browser.
         expect(ask(self.gateway, "/app.js", host | cookie).body, b"old")
-        expect(ask(self.gateway, "/added.js", host | cookie).body, b"added")
+        expect(ask(self.gateway, "/added", host | cookie).body, b"added")
+        expect(ask(self.gateway, "/app.js", host | cookie | opens | {"Sec-Fetch-Dest": "iframe"}).body, b"old")
         expect(ask(self.gateway, feed + "/app.js", sandboxed).body, b"old")
         expect(ask(self.gateway, feed + "/app.js").body, b"new")
         ask(self.gateway, feed + "/", opens | sandboxed)

@@ -83,7 +83,8 @@ class Versions(WithSite):
         expect(kept(self.author), set())
         pinned = self.alone(3)
         command(self.author, "pin", pinned["address"])
-        self.assertIn(b"still leads to", command(self.author, "rm", pinned["link"]).stderr)
+        for _ in range(2):
+            self.assertIn(b"still leads to", command(self.author, "rm", pinned["link"]).stderr)
         expect(kept(self.author), {pinned["address"]})
 
     def test_a_pinned_site_can_be_removed_without_its_copies(self):

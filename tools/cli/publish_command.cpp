@@ -165,17 +165,13 @@ int publish_version(const publish_options& given) {
   options.make_room = room_maker{given, address};
   const auto stored =
     put_and_await(options, [&](const std::string& told, const std::string&) { address = told; });
-  if (stored == exit_partial)
-    complain(
-      "publish: the link has not moved, as the new version lacks copies (connect a full node with room "
-      "and publish again, or add --copies 0 to rely on this node alone)");
   const auto about = stored == exit_ok ? ask_path(options, address) : unexpected(explained{});
   const bool is_empty = about && json::parse(*about).at("size") == 0;
-  if ((stored != exit_ok || is_empty) &&
-      !address.empty()) // If this fails, the next version removes this one.
-    static_cast<void>(trim(options, {{"abandon", address}}));
-  if (stored != exit_ok || is_empty)
+  if (stored != exit_ok || is_empty) {
+    if (!address.empty()) // If this fails, the next version removes this one.
+      static_cast<void>(trim(options, {{"abandon", address}}));
     return is_empty ? fail("publish", "the link has not moved, as the new version is empty") : stored;
+  }
   auto target = address;
   // The name of a single file gives it its type. The slash keeps a blank at the end of that name.
   if (std::error_code unknown; std::filesystem::is_regular_file(options.file, unknown))

@@ -274,6 +274,13 @@ int await_copies(const content_options& options, const std::string& address, std
       return exit_ok;
     if (is_full && options.make_room && options.make_room(address))
       continue;
+    if (options.is_site) {
+      complain(
+        fmt::format("publish: the link has not moved, as the version lacks copies: {} (publish again with "
+                    "a full node that has room, or add --copies 0 to rely on this node alone)",
+                    done.error().text));
+      return exit_partial;
+    }
     complain(
       fmt::format("put: the file is stored, but lacks copies: {} (do not stop the node: keep it running "
                   "and connected, and {})",

@@ -2,6 +2,7 @@
 #include "actors/chunks/store/chunk_space.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <tuple>
 
 namespace troupe::chunks {
@@ -26,10 +27,8 @@ store_result<> chunk_space::make_room_for_peer(std::uint64_t coming) {
 
 /// Only chunks of others give way, as a peer can lie about its copy. Those that belong on this node only give
 /// way to its owner, or neighbours that are all full would delete the same ones.
-store_result<> chunk_space::make_room(std::uint64_t bytes, store::writer by, std::uint64_t possible) {
+std::vector<chunk_space::place> chunk_space::dispensable(store::writer by) const {
   using role = group_table::role;
-  if (bytes == 0)
-    return {};
   // The unwanted ones come first, and then the farthest. Among equals, the oldest goes first.
   std::vector<std::tuple<std::size_t, std::uint64_t, place>> ranked;
   for (const auto& [at, group] : groups_.all()) {
@@ -43,12 +42,16 @@ store_result<> chunk_space::make_room(std::uint64_t bytes, store::writer by, std
       ranked.emplace_back(1 + std::min(at.first, depth()), group.age, at);
   }
   std::ranges::sort(ranked);
-  std::vector<place> places;
+  return {std::from_range, std::views::elements<2>(ranked)};
+}
+
+store_result<> chunk_space::make_room(std::uint64_t bytes, store::writer by, std::uint64_t possible) {
+  if (bytes == 0)
+    return {};
+  auto places = dispensable(by);
   std::vector<digest> ids;
-  for (const auto& [rank, age, at] : ranked) {
-    places.push_back(at);
+  for (const auto& at : places)
     ids.push_back(groups_.all().at(at).id);
-  }
   const auto needed = values_.audit().count_to_free(ids, std::max(bytes, possible));
   refusals_ += needed ? 0U : 1U;
   if (!needed)

@@ -34,6 +34,8 @@ public:
   std::uint64_t excess(std::uint64_t coming) const;
   /// Deletes chunks until `coming` bytes from a peer fit into the quota, and leave the disk its reserve.
   store_result<> make_room_for_peer(std::uint64_t coming);
+  /// Returns the groups that may give way to this writer, in the order in which they do.
+  std::vector<place> dispensable(store::writer by) const;
   /// Frees so many bytes, and a tenth of the store if it can. It deletes nothing unless it could free both
   /// `bytes` and `possible`. Fails with `relied_on` if that needs a withdrawal, and there is none.
   store_result<> make_room(std::uint64_t bytes, store::writer by, std::uint64_t possible = 0);

@@ -18,10 +18,10 @@ bool user_files::is_in_use(const digest& feed, const digest& file) {
   return !latest || overlay_file_in(*latest) == file || of_.feed_pins.needs(file);
 }
 
-/// Whether the feed's site was removed, and the file only stays as a version of other feeds.
+/// Whether the feed's site was removed, and the file only stays as a version of another feed.
 bool user_files::was_taken_from(const digest& feed, const digest& file) const {
   const auto sites = of_.versions.feeds_of(file);
-  return !sites.empty() && !std::ranges::contains(sites, feed);
+  return !sites.empty() && !std::ranges::contains(sites, feed) && !of_.versions.outlasts(sites.front(), file);
 }
 
 store_result<site_keeping> user_files::keeps_site(const digest& feed) {
@@ -72,20 +72,26 @@ store_result<removal> user_files::remove_unless_needed(const digest& file, const
                                                        bool ends_claims) {
   if (file == digest{})
     return removal{};
-  const auto wishes = wishes_for(file);
-  const bool stays = of_.versions.outlasts(site, file) ||
-                     (of_.feed_pins.is_foreign(site) && (wishes.is_put || wishes.is_pinned));
+  const auto is_wished = [](const user_wishes& some) { return some.is_put || some.is_pinned; };
+  const auto versions = of_.versions.list(site).value();
+  const auto version = std::ranges::find(versions, file, &site_version::address);
+  const bool is_foreign = of_.feed_pins.is_foreign(site) || of_.groups.latest_update(site) == 0;
+  const bool is_users =
+    version != versions.end() ? is_wished(version->wishes) : is_foreign && is_wished(wishes_for(file));
+  const bool stays =
+    site != digest{} && (is_users || of_.versions.outlasts(site, file) || was_taken_from(site, file));
   const auto need = stays ? removal{} : find_need(file, site, ends_claims);
   if (!need || need->needed_by != digest{} || need->lacks_copies)
     return need;
-  return of_.versions.trim(site, {.keep = 0, .spared = file})
-    .and_then([&](const auto&) {
-      return stays ? of_.versions.erase({file, site}).and_then([&] { return of_.ledger.sync(); }).map([] {
-        return true;
-      })
-                   : remove(file, ends_claims);
-    })
-    .map([](bool was_kept) { return removal{was_kept}; });
+  const auto trimmed = of_.versions.trim(site, {.keep = 0, .spared = file});
+  if (!trimmed)
+    return unexpected(trimmed.error());
+  if (!stays)
+    return remove(file, ends_claims).map([](bool was_kept) { return removal{was_kept}; });
+  // The record of a user's file stays, so that the same call spares the file again.
+  return (is_users ? store_result<>{} : of_.versions.erase({file, site}))
+    .and_then([this] { return of_.ledger.sync(); })
+    .map([] { return removal{.was_kept = true}; });
 }
 
 store_result<> user_files::make_room(const digest& file, const digest& feed, store::writer by,
@@ -101,11 +107,13 @@ store_result<> user_files::make_room(const digest& file, const digest& feed, sto
     return done;
   auto old = of_.versions.dispensable(feed);
   std::erase(old, file);
-  const std::set may_go(std::from_range, old);
+  auto places = of_.space.dispensable(by);
+  for (const auto& version : old)
+    if (const auto known = of_.groups.by_file().find(version); known != of_.groups.by_file().end())
+      places.append_range(known->second);
   std::vector<digest> ids;
-  for (const auto& [at, group] : of_.groups.all())
-    if (group.use == group_table::role::held || may_go.contains(group.file))
-      ids.push_back(group.id);
+  for (const auto& at : places)
+    ids.push_back(of_.groups.all().at(at).id);
   if (!excess().and_then([&](std::uint64_t bytes) { return of_.values.audit().count_to_free(ids, bytes); }))
     return done;
   for (auto version = old.begin(); version != old.end() && is_full(done); ++version)
