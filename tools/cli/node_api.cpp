@@ -2,7 +2,6 @@
 #include "tools/cli/node_api.hpp"
 
 #include "actors/durable/http/json/exact_parser.hpp"
-#include "messages/codec/folder_listing.hpp"
 #include "messages/codec/hex.hpp"
 #include "messages/codec/key_in_text.hpp"
 #include "messages/codec/percent_encoding.hpp"
@@ -152,7 +151,7 @@ expected<file_place, explained> resolve_place(const api_options& options, const 
   return ask_path(options, path).and_then([&](const std::string& told) -> expected<file_place, explained> {
     const auto about = json::parse(told).as_object();
     // A feed may lead to an entry of a folder, but the overlay keeps that folder as a whole.
-    const bool has_names = !folders::split_path(folders::split_path(path).second).first.empty();
+    const bool has_names = path.find_first_not_of('/', path.find('/')) != std::string::npos;
     if (const auto root = place_of(text_in(about, "root")); !has_names && root && root->in_overlay)
       return root;
     if (about.at("address").is_null())

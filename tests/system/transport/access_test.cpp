@@ -16,7 +16,7 @@ TEST_CASE("access: a refused peer gets no link in either direction, and loses th
     GENERATE(table<transport_kind, security_protocol>({{transport_kind::tcp, security_protocol::tls},
                                                        {transport_kind::tcp, security_protocol::noise},
                                                        {transport_kind::quic, security_protocol::tls}}));
-  guarded<std::optional<peer_id>> refused;
+  test::guarded<std::optional<peer_id>> refused;
   tcp_nodes nodes{[&refused, security = security](network_options& options) {
                     options.security = {security};
                     options.may_connect = [&refused](const peer_id& who, const multiaddr&) {
