@@ -223,8 +223,9 @@ std::vector<api_route> file_routes(const files& of) {
   const auto status = [of](const content_id& id, const http_reply& reply) {
     of.status(id, answer_with(reply, file_json));
   };
-  const auto remove = [of](const content_id& id, const http_reply& reply) {
-    of.remove(id, answer_done(reply));
+  const auto remove = [of](const content_id& id, const http_request& asked, const http_reply& reply) {
+    answer_when_done(of.service()->links.caller, asked, reply,
+                     [&](auto done) { of.remove(id, files::answer<std::monostate>{done}); });
   };
   const auto post = [of](const http_request& asked, const http_reply& reply) {
     put(of, asked, std::string{asked.parameter("name")}, reply);
@@ -233,8 +234,9 @@ std::vector<api_route> file_routes(const files& of) {
     put(of, asked, asked.has_parameter("name") ? std::string{asked.parameter("name")} : asked.name, reply);
   };
   const auto timers = of.service()->links.caller;
-  const auto unpin = [of](const content_id& id, const http_reply& reply) {
-    of.unpin(id, answer_done(reply));
+  const auto unpin = [of](const content_id& id, const http_request& asked, const http_reply& reply) {
+    answer_when_done(of.service()->links.caller, asked, reply,
+                     [&](auto done) { of.unpin(id, files::answer<std::monostate>{done}); });
   };
   const auto check = [timers](const files& buyer, const content_id& id, const http_reply& reply) {
     const auto report = job::start(timers, reply);
@@ -255,10 +257,10 @@ std::vector<api_route> file_routes(const files& of) {
     {"/settle/*", std::bind_front(settle_debt, of), "POST", true},
     paid_route(of, "GET", "/*", get),
     paid_route(of, "POST", "/*", fetch_file),
-    {"/*", with_address(remove), "DELETE"},
+    {.path = "/*", .serve = with_address(remove), .method = "DELETE", .parameters = {"wait"}},
     {"/*/status", with_address(status)},
     storing(paid_route(of, "POST", "/*/pin", pin_file, {"wait"})),
-    {"/*/pin", with_address(unpin), "DELETE"},
+    {.path = "/*/pin", .serve = with_address(unpin), .method = "DELETE", .parameters = {"wait"}},
     paid_route(of, "POST", "/*/check", check)};
   for (const auto* name : {"/gc", "/check", "/debts", "/spent"}) // a file may have the name of a route
     routes.push_back(

@@ -364,7 +364,7 @@ library::contents_of(const file_status& known) {
 /// Adds the entries of a folder to `listed`, unless that is null.
 expected<file_status, blocks_errc> library::inspect(const content_id& id, std::set<digest>* listed) {
   auto known = status(id);
-  if (known && listed)
+  if (known && (listed || known->is_pinned)) // The table of cached folders is only up to date within list().
     if (const auto* const remembered =
           (known->is_pinned ? folders_.whole() : folders_.cached()).find(id.hash)) {
       known->folder = *remembered;

@@ -7,6 +7,7 @@ import {button, make, redraw, search_form} from "./elements.js";
 import * as folder from "./folder.js";
 import {chosen_folder} from "./folder_pack.js";
 import {add_folder, forget_outcome, offer_stores} from "./folder_upload.js";
+import {run_job} from "./job.js";
 import {refresh_now} from "./live.js";
 import {share_text, size_text} from "./text.js";
 import {add_file, find_file, link_to_file, teller} from "./transfer.js";
@@ -38,7 +39,7 @@ async function remove(path, shown) {
     return;
   tell(`Deleting ${shown}..`);
   try {
-    await load(path, "DELETE");
+    await run_job(`${path}?wait=true`, null, null, () => {}, "DELETE");
     tell(`${shown} was deleted.`);
   } catch (error) {
     tell(`${shown} was not deleted: ${error.message}`, true);

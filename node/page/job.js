@@ -5,12 +5,12 @@ import {request_ok} from "./transfer.js";
 /**
  * Returns the result of a job, or throws its error text.
  * @param {string} path
- * @param {string} body
- * @param {AbortSignal} signal
+ * @param {string | null} body
+ * @param {AbortSignal | null} signal
  * @param {(step: any) => void} progress
  */
-export async function run_job(path, body, signal, progress) {
-  const answer = await request_ok(path, {method: "POST", body, signal});
+export async function run_job(path, body, signal, progress, method = "POST") {
+  const answer = await request_ok(path, {method, body, signal});
   const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
   for (let rest = ""; ;) {
     const text = await reader.read().then(part => part.value, () => undefined);

@@ -257,14 +257,14 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def do_DELETE(self):
         if self.is_about_durable():
             return self.durable()
-        path = urllib.parse.unquote(self.path)
+        path, _, query = urllib.parse.unquote(self.path).partition("?")
         if path.startswith("/api/v1/blocks/"):
             self.fake.files = [each for each in self.fake.files if not path.endswith(each["cid"])]
         elif path.startswith("/api/v1/chunks/"):
             self.fake.overlay_files = [each for each in self.fake.overlay_files if not path.endswith(each["address"])]
         else:
             self.fake.testbed.remove(path.removeprefix("/api/v1/testbed/nodes/"))
-        self.reply(200, "application/json", b"{}")
+        self.reply(200, "application/json", b'{"result":{}}\n' if query == "wait=true" else b"{}")
 
     def do_PUT(self):
         if self.is_about_durable():

@@ -153,7 +153,7 @@ TEST_CASE("files: wrong flags are refused before the node is asked", "[system][f
 TEST_CASE("pin: asks the store that the address belongs to", "[system][files]") {
   const mock_node node{{{"POST /blocks/" + cid + "/pin?wait=true", {result("{}")}},
                         {"POST /chunks/" + address + "/pin?wait=true", {job({R"({"error":"no space"})"})}},
-                        {"DELETE /chunks/" + address + "/pin", {json_response("{}")}}}};
+                        {"DELETE /chunks/" + address + "/pin?wait=true", {result("{}")}}}};
   CHECK(node.ask({"pin", cid}).output == "pinned " + cid + "\n");
   CHECK(node.ask({"pin", cid, "--json"}).output == "{}\n");
   CHECK(node.ask({"unpin", address}).output == "unpinned " + address + "\n");
@@ -264,7 +264,7 @@ TEST_CASE("busy node: get waits before each of its requests", "[system][files]")
 
 TEST_CASE("busy node: jobs and other requests are repeated", "[system][files]") {
   const mock_node node{{{"POST /blocks/" + cid + "/pin?wait=true", {busy(), result("{}")}},
-                        {"DELETE /blocks/" + cid, {busy(429, "0"), json_response("{}")}}}};
+                        {"DELETE /blocks/" + cid + "?wait=true", {busy(429, "0"), result("{}")}}}};
   CHECK(node.ask({"pin", cid}).code == 0);
   CHECK_THAT(shown_by(node.command({"rm", cid})), Contains("the node is busy: trying again in 1 s"));
 }
@@ -272,7 +272,8 @@ TEST_CASE("busy node: jobs and other requests are repeated", "[system][files]") 
 TEST_CASE("busy node: a wait that is too long, or not asked for, is a failure at once", "[system][files]") {
   for (const auto& answer : {busy(503, "121"), busy(429, "18446744073709551615"), busy(503, "soon"),
                              busy(500), http_error(503, "too busy")}) {
-    const auto done = mock_node{{{"DELETE /blocks/" + cid, {answer, json_response("{}")}}}}.ask({"rm", cid});
+    const auto done =
+      mock_node{{{"DELETE /blocks/" + cid + "?wait=true", {answer, result("{}")}}}}.ask({"rm", cid});
     CHECK(done.code == 1);
     CHECK(done.output == "troupe: rm: too busy\n");
   }

@@ -213,6 +213,14 @@ expected<bool, explained> unpin_feed(const file_options& options) {
     });
 }
 
+/// A large folder takes longer than a plain request may.
+expected<std::string, explained> await_deletion(const file_options& options, const std::string& route,
+                                                http_fields query) {
+  query.emplace_back("wait", "true");
+  return run_job(options, {"DELETE", route, std::move(query)}, "", job_answer{nullptr})
+    .map([](const json::object& result) { return json::serialize(result); });
+}
+
 job_result await_pin(const file_options& options, const std::string& route, http_fields query) {
   const interruption told{
     [] { return "pin: interrupted before the node had the whole file (run the same command again)"; }};
@@ -331,7 +339,7 @@ int run_rm(const file_options& options) {
   if (place && place->in_overlay && options.keeps_copies)
     query.emplace_back("keep_copies", "true");
   const auto removed =
-    place.and_then([&](const file_place& at) { return ask_node(options, "DELETE", at.path, query); });
+    place.and_then([&](const file_place& at) { return await_deletion(options, at.path, query); });
   const auto was_pinned = unpin_feed(options);
   if (!was_pinned)
     return fail("rm", was_pinned.error().text);
@@ -370,7 +378,7 @@ int run_unpin(const file_options& options) {
   const auto done =
     *was_pinned && (!place || place->in_overlay)
       ? expected<std::string, explained>{"{}"}
-      : place.and_then([&](const file_place& at) { return ask_node(options, "DELETE", at.path + "/pin"); });
+      : place.and_then([&](const file_place& at) { return await_deletion(options, at.path + "/pin", {}); });
   if (done && pin_route_of_feed(options.cid) && !options.json)
     complain(*was_pinned
                ? "unpin: the node no longer follows the feed"

@@ -188,11 +188,13 @@ void remove_file(const files& of, const digest& file, const http_request& asked,
   if (!feed)
     return reply(http_error(400, feed.error().text));
   if (const auto keeps_copies = switch_in(asked, "keep_copies", reply))
-    of.remove_from_feed(file, *feed, !*keeps_copies, answer_done(reply));
+    answer_when_done(of.service()->links.caller, asked, reply,
+                     [&](auto done) { of.remove_from_feed(file, *feed, !*keeps_copies, done); });
 }
 
-void unpin_file(const files& of, const digest& file, const http_request&, const http_reply& reply) {
-  of.unpin(file, answer_done(reply));
+void unpin_file(const files& of, const digest& file, const http_request& asked, const http_reply& reply) {
+  answer_when_done(of.service()->links.caller, asked, reply,
+                   [&](auto done) { of.unpin(file, files::answer<std::monostate>{done}); });
 }
 
 /// Makes a handler of requests whose path has an address in its second segment.
@@ -264,12 +266,12 @@ std::vector<api_route> chunk_routes(const files& of) {
     {.path = "/*",
      .serve = with_file(of, remove_file),
      .method = "DELETE",
-     .parameters = {"feed", "keep_copies"}},
+     .parameters = {"feed", "keep_copies", "wait"}},
     {"/*/status", with_file(of, describe_file)},
     {.path = "/*/check", .serve = with_file(of, check_file), .method = "POST", .parameters = {"repair"}},
     {.path = "/*/copies", .serve = with_file(of, await_copies), .method = "POST", .parameters = {"copies"}},
     storing({.path = "/*/pin", .serve = with_file(of, pin_file), .method = "POST", .parameters = {"wait"}}),
-    {"/*/pin", with_file(of, unpin_file), "DELETE"}};
+    {.path = "/*/pin", .serve = with_file(of, unpin_file), .method = "DELETE", .parameters = {"wait"}}};
   for (const auto* name : {"/files", "/gc", "/check"}) // a file may have the name of a route
     routes.push_back(storing({.path = name, .serve = put, .method = "PUT", .parameters = parameters}));
   store::add_upkeep_routes(routes, of, of.service()->links.caller,

@@ -3,8 +3,8 @@
 // "Jobs"). It has a line of JSON for each step, and a last one with the result or the error. Thread-safe.
 #pragma once
 
+#include "actors/runtime/served_file.hpp"
 #include "actors/runtime/shell/caller.hpp"
-#include "messages/types/http.hpp"
 
 #include <memory>
 #include <mutex>
@@ -109,5 +109,14 @@ private:
   bool is_timed_ = false;
   bool is_over_ = false;
 };
+
+/// Gives `work` a callback that answers with {}. With `wait=true` the answer is a job, so the work may take
+/// long.
+void answer_when_done(const caller_handle& timers, const http_request& asked, const http_reply& reply,
+                      auto work) {
+  if (const auto waits = switch_in(asked, "wait", reply))
+    *waits ? work(job::start(timers, reply).outcome([](const auto&) { return "{}"; }))
+           : work(answer_done(reply));
+}
 
 } // namespace troupe
