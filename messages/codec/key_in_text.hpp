@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::folders {
+namespace troupe {
 
 /// Returns the digits of the first key, as a part of `text`. The result is empty if there is no key.
 inline std::string_view key_in(std::string_view text) {
@@ -36,4 +36,4 @@ inline std::string with_keys_hidden(std::string text) {
   return text;
 }
 
-} // namespace troupe::folders
+} // namespace troupe

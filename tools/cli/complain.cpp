@@ -40,7 +40,7 @@ std::string with_own_name(std::string text) {
 }
 
 void complain(const std::string& line) {
-  std::cerr << program_name() << ": " << folders::with_keys_hidden(with_own_name(line)) << '\n';
+  std::cerr << program_name() << ": " << with_keys_hidden(with_own_name(line)) << '\n';
 }
 
 int usage_error(const std::string& command, const std::string& why) {

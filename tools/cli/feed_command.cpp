@@ -89,7 +89,7 @@ int put_update(const feed_options& options, const std::function<void(const boost
     return fail("feed put", content.error().text);
   if (content->empty()) // `troupe put .. | troupe feed put site` must not take a site away when put fails
     return usage_error("feed put", "the text is empty (has the command failed that should make it?)");
-  if (!folders::key_in(*content).empty()) // The node refuses it, too, but must not even see the key.
+  if (!key_in(*content).empty()) // The node refuses it, too, but must not even see the key.
     return fail("feed put",
                 "the text has the address of a private file with its key, which would become public");
   const http_request request{

@@ -168,7 +168,7 @@ expected<http_response, explained> transfer(const api_options& options, http_req
     return unexpected(explained{fmt::format("--api {}: {}", options.api, at.error().text)});
   const auto is_below = [&](std::string_view route) { return request.path.starts_with(route); };
   if (std::ranges::any_of(std::array{"/files/", "/feeds/", "/blocks/", "/chunks/"}, is_below) &&
-      !folders::key_in(request.path).empty())
+      !key_in(request.path).empty())
     return unexpected(explained{"the argument has a private key, which no node may see (give ADDRESS#KEY to "
                                 "`troupe get` as `troupe put --private` has printed it)"});
   if (options.max_price > 0 &&

@@ -5,7 +5,7 @@
 
 namespace key_in_text_test {
 
-using namespace troupe::folders;
+using namespace troupe;
 
 const std::string key(64, 'c');
 
