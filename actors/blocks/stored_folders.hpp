@@ -66,7 +66,7 @@ private:
   bool has_lost_listing(const contents& folder);
   /// Leaves out what whole folders list.
   result<std::set<digest>> listed_by_pinned(const digest& except, bool minds_damage);
-  /// Completes the table of cached folders, and returns the result of cached_folders::outer_files().
+  /// Reads the cached folders that are not remembered yet. Returns what cached_folders::outer_files() does.
   result<std::vector<stored_file>> read_cached();
 
   store::value_store* values_;

@@ -26,8 +26,8 @@ public:
   /// Notes that a browser gets a page of this update, and returns the value for the header Set-Cookie.
   std::string note_page(const digest& feed, const browser& of, std::uint64_t update, std::string target,
                         std::uint64_t now_ms);
-  /// Returns the address and path of the browser's version. A cookie can only name a version that has just
-  /// been served, so no visitor can bring back one that the publisher has replaced long ago.
+  /// Returns the address and path of the browser's version. Only versions that were served in the last minute
+  /// are found, so a forged cookie cannot reach an older one.
   std::optional<std::string> find(const digest& feed, const browser& of, std::uint64_t now_ms);
 
 private:

@@ -11,8 +11,8 @@
 namespace troupe::folders {
 namespace {
 
-/// A proxy on this machine connects from loopback, too. If it neither passes on the public host nor names its
-/// client, only its user tells it from a local program.
+/// A proxy on this machine connects from loopback, too. The gateway recognises it by a public host name, by a
+/// header such as X-Forwarded-For, or because it runs as another user.
 bool is_from_this_machine(const http_request& asked) {
   const auto is_loopback = [](std::string_view ip) {
     return ip == "::1" || ip == "[::1]" || ip.starts_with("::ffff:127.") ||

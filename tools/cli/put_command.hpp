@@ -12,8 +12,8 @@ struct content_options : file_options {
   bool is_site = false; ///< See directory_options. A folder of which nothing is left is refused, too.
   bool is_private = false;
   std::string version_of; ///< the topic, if it is a version of a site
-  /// Called when a node has no room for the file, with the address if the node has told it. Returns whether
-  /// it is worth trying again. May be null.
+  /// The command calls this function when a node has no room for the file, and tries again if it returns
+  /// true. The address is empty if the node has not told it yet. The function may be null.
   std::function<bool(const std::string& address)> make_room;
 };
 

@@ -10,8 +10,7 @@
 
 namespace troupe::chunks {
 
-/// What the user has done with a file besides publishing it. Either makes the file outlast its time as a
-/// version.
+/// A file that the user has also put or pinned is not deleted when later versions replace it.
 struct user_wishes {
   bool is_put = false;
   bool is_pinned = false;

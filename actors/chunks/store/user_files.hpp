@@ -38,7 +38,7 @@ public:
   explicit user_files(const parts& of) : of_(of) {}
 
   user_wishes wishes_for(const digest& file) const;
-  /// Whether the feed's latest update leads to the file, or a pinned feed needs the file.
+  /// Returns true if the feed's latest update leads to the file, or if a pinned feed needs it.
   bool is_in_use(const digest& feed, const digest& file);
   /// See chunk_store::remove.
   store_result<bool> remove(const digest& file, bool ends_claims);
